@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mocks3"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/shortdir"
@@ -28,13 +28,13 @@ func wantOutput(t *testing.T, succeeds bool, text string, args ...string) {
 	}
 }
 
-func isInHome(n *fleet.Node, path string) bool {
+func isInHome(n *localcluster.Node, path string) bool {
 	_, err := os.Stat(filepath.Join(n.Home, path))
 	return err == nil
 }
 
 // awaitInStatus waits until a node's /status has a text, or no longer has it.
-func awaitInStatus(t *testing.T, n *fleet.Node, text string, want bool) {
+func awaitInStatus(t *testing.T, n *localcluster.Node, text string, want bool) {
 	t.Helper()
 	check.Within(t, time.Minute, func() string {
 		body, err := n.Get(t.Context(), "/status")
@@ -51,7 +51,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	const url, keysFile = "s3://testudo/vault", "etc/backup.keys"
 	server := storetest.Mock(t)
 	keys := server.Grant(mocks3.Policy{AddOnly: true, Prefix: "vault/"})
-	f := e2e.StartCluster(t, fleet.Options{Workers: 2, Masters: 2, Join: true})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 2, Masters: 2, Join: true})
 	master, standby, worker := f.Master(), f.Workers()[0], f.Nodes()[2]
 	e2e.MustRun(t, master, "groups", "add", "saved")
 	check.Must(t, os.Mkdir(filepath.Join(master.Home, "etc/own"), 0o750))
@@ -65,7 +65,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 	e2e.Put(t, master, layout.Settings, e2e.ReadFile(master, layout.Settings)+section)
 	awaitInStatus(t, master, "60 minutes behind", true)
 	awaitInStatus(t, standby, "backup-unprepared", true)
-	e2e.AwaitText(t, []*fleet.Node{worker}, layout.Settings, "Only nodes that can be the master")
+	e2e.AwaitText(t, []*localcluster.Node{worker}, layout.Settings, "Only nodes that can be the master")
 	if strings.Contains(e2e.ReadFile(worker, layout.Settings), url) || isInHome(worker, keysFile) || isInHome(standby, keysFile) {
 		t.Error("the backup's URL or keys have spread")
 	}
@@ -108,7 +108,7 @@ func TestDailyBackup_GoesOnAfterAFailover(t *testing.T) {
 		return isInHome(standby, "etc/shared/saved/agent.conf") && !isInHome(standby, "etc/shared/later/agent.conf")
 	})
 	fresh := shortdir.New(t)
-	advice := "--endpoint " + server.Endpoint() + " --credentials-file " + screen.EscapeArg(readerKeys) + " --cluster"
+	advice := "--endpoint " + server.Endpoint() + " --credentials-file " + terminal.EscapeArg(readerKeys) + " --cluster"
 	wantOutput(t, true, advice, "restore", url, reader, "--endpoint", server.Endpoint(), "--yes", "--home", fresh)
 	for _, n := range f.Nodes() {
 		if strings.Contains(e2e.LogText(n), keys.Secret) {
@@ -142,7 +142,7 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 		t.Helper()
 		wantOutput(t, succeeds, text, append(args, flags...)...)
 	}
-	f := e2e.NewCluster(t, fleet.Options{Workers: 1})
+	f := e2e.NewCluster(t, localcluster.Options{Workers: 1})
 	fresh := shortdir.New(t)
 	master := f.Master()
 	e2e.Put(t, master, "etc/lists/saved", "a:b\n")
@@ -162,7 +162,7 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 	e2e.Put(t, master, layout.GlobalDB, strings.Repeat("damaged", 1000))
 	want(false, "is damaged", "backup", url+"/failed.tar.gz", "--home", master.Home)
 	want(false, "no such object", "restore", url+"/failed.tar.gz", "--home", fresh)
-	empty := e2e.NewCluster(t, fleet.Options{}).Master()
+	empty := e2e.NewCluster(t, localcluster.Options{}).Master()
 	want(true, "Wrote and verified", "backup", url, "--home", empty.Home)
 	want(false, "has backups of 2 clusters", "restore", url, "--yes", "--home", fresh)
 	var listed []struct{ Node string }
@@ -175,7 +175,7 @@ func backUpAndRestore(t *testing.T, url string, flags ...string) {
 
 func TestRestore_WarnsATrialOfEachStore(t *testing.T) {
 	t.Parallel()
-	n := e2e.NewCluster(t, fleet.Options{}).Master()
+	n := e2e.NewCluster(t, localcluster.Options{}).Master()
 	base := e2e.ReadFile(n, layout.Settings)
 	for _, section := range []string{"bucket", "backup"} {
 		archive := filepath.Join(t.TempDir(), "a.tar.gz")
@@ -188,7 +188,7 @@ func TestRestore_WarnsATrialOfEachStore(t *testing.T) {
 // No node starts here, and no request is sent.
 func TestBackup_KeepsItsSecretsFromWorkers(t *testing.T) {
 	t.Parallel()
-	n := e2e.NewCluster(t, fleet.Options{}).Master()
+	n := e2e.NewCluster(t, localcluster.Options{}).Master()
 	const server = `endpoint: "http://127.0.0.1:1"`
 	base := e2e.ReadFile(n, layout.Settings) + "bucket: {url: s3://all/prod, credentials_file: etc/a.keys, " + server + "}\n"
 	for _, file := range []string{"etc/a.keys", "etc/b.keys", "etc/lists/c.keys"} {

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -20,7 +20,7 @@ import (
 func TestJoined_OneConfiguration(t *testing.T) {
 	t.Parallel()
 	mail := e2e.StartMailServer(t)
-	f := e2e.StartWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true, Prepare: mail.MailTortoises})
+	f := e2e.StartWithRules(t, localcluster.Options{Workers: 2, Masters: 3, Join: true, Prepare: mail.MailTortoises})
 	first, others := f.Master(), f.Workers()
 	mail.AwaitMail(t, others[0], "first@example.com")
 
@@ -69,7 +69,7 @@ func TestJoined_OneConfiguration(t *testing.T) {
 // connection or an event, and the cluster survives a failover afterwards.
 func TestJoined_RotationUnderLoad(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartWithRules(t, fleet.Options{Workers: 3, Masters: 3, Join: true})
+	f := e2e.StartWithRules(t, localcluster.Options{Workers: 3, Masters: 3, Join: true})
 	count := long.Pick(20, 1000)
 	agents, stopAgents := connectAgents(t, f, count)
 	awaitServed(t, agents, count, "at first")
@@ -90,7 +90,7 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 
 // runAtMaster runs a command at the elected master. If that stalls on a busy machine and loses its
 // role, the command rightly fails, and is repeated at the next master.
-func runAtMaster(t *testing.T, f *fleet.Fleet, args ...string) {
+func runAtMaster(t *testing.T, f *localcluster.Fleet, args ...string) {
 	t.Helper()
 	master := e2e.ElectedMaster(t, f)
 	before, err := master.Election(t.Context())

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -22,13 +22,13 @@ import (
 // it works without the key, and its settings follow the master.
 func TestMigrate(t *testing.T) {
 	t.Parallel()
-	migrate(t, fleet.Options{Workers: 1})
+	migrate(t, localcluster.Options{Workers: 1})
 }
 
 // The same for clusters of a release without identities, which are first upgraded node by node.
 func TestMigrate_AfterRollingUpgrade(t *testing.T) {
 	previous := need.SharedKeyBinary.Require(t)
-	for name, o := range map[string]fleet.Options{
+	for name, o := range map[string]localcluster.Options{
 		"fixed master":              {Workers: 2},
 		"three masters":             {Workers: 3, Masters: 3},
 		"two masters and a witness": {Workers: 2, Masters: 2, Witness: true},
@@ -43,7 +43,7 @@ func TestMigrate_AfterRollingUpgrade(t *testing.T) {
 
 // fitEarlierRelease reduces testudo.yaml to the sections with addresses, and lets the node's program
 // install its own ruleset. An earlier release can't load today's files.
-func fitEarlierRelease(n *fleet.Node) error {
+func fitEarlierRelease(n *localcluster.Node) error {
 	text := regexp.MustCompile(`(?m)^\s*(#.*)?\n`).ReplaceAllString(e2e.ReadFile(n, layout.Settings), "")
 	kept := regexp.MustCompile(`(?m)^(metrics|enrolment|masters):\n( .*\n)+`).FindAllString(text, -1)
 	if err := e2e.Save(n.Home, layout.Settings, []byte(strings.Join(kept, ""))); err != nil {
@@ -56,11 +56,11 @@ func fitEarlierRelease(n *fleet.Node) error {
 	return err
 }
 
-func migrate(t *testing.T, o fleet.Options) {
+func migrate(t *testing.T, o localcluster.Options) {
 	f := e2e.StartWithRules(t, o)
 	all := f.Nodes()
 	if o.Witness {
-		all = append([]*fleet.Node{f.Witness()}, all...)
+		all = append([]*localcluster.Node{f.Witness()}, all...)
 	}
 	count := long.Pick(10, 100)
 	agents, stopAgents := connectAgents(t, f, count)

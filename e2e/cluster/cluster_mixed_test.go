@@ -11,7 +11,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/need"
@@ -24,7 +24,7 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 	current, err := os.Executable()
 	check.Must(t, err)
 	t.Run("fixed master", func(t *testing.T) {
-		f := e2e.NewCluster(t, fleet.Options{Workers: 2, Program: previous, Prepare: fitEarlierRelease})
+		f := e2e.NewCluster(t, localcluster.Options{Workers: 2, Program: previous, Prepare: fitEarlierRelease})
 		f.Workers()[0].SetProgram(current)
 		e2e.Start(t, f)
 		m, master := newMixed(t, f), f.Master()
@@ -35,13 +35,13 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 		}
 	})
 	t.Run("elected master", func(t *testing.T) {
-		f := e2e.StartCluster(t, fleet.Options{Workers: 2, Masters: 3, Program: previous, Prepare: fitEarlierRelease})
+		f := e2e.StartCluster(t, localcluster.Options{Workers: 2, Masters: 3, Program: previous, Prepare: fitEarlierRelease})
 		check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
 		old, upgraded := f.Master(), f.Workers()[0]
 		upgraded.SetProgram(current)
 		check.Must(t, upgraded.Stop(e2e.Within(t, time.Minute)), upgraded.Start(), f.WaitMembers(e2e.Within(t, time.Minute)))
 		m := newMixed(t, f)
-		for _, next := range []*fleet.Node{upgraded, old} {
+		for _, next := range []*localcluster.Node{upgraded, old} {
 			e2e.MustRun(t, f.Master(), "ctl", "masters", "transfer", next.Name)
 			check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
 			m.change(next == upgraded)
@@ -52,13 +52,13 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 // mixed changes the agents of a cluster, and remembers what each node must know.
 type mixed struct {
 	t      *testing.T
-	f      *fleet.Fleet
+	f      *localcluster.Fleet
 	keys   []agent.Key         // of the agents that change hasn't touched yet
 	groups map[agent.ID]string // of the others; "" for a removed agent
 }
 
 // newMixed enrols so many agents that this release wipes removed keys in place, and makes the first changes.
-func newMixed(t *testing.T, f *fleet.Fleet) *mixed {
+func newMixed(t *testing.T, f *localcluster.Fleet) *mixed {
 	m := &mixed{t: t, f: f, keys: e2e.NewKeys(t, f.Master(), 400), groups: map[agent.ID]string{}}
 	m.change(false)
 	return m
@@ -91,7 +91,7 @@ func (m *mixed) change(wipes bool) {
 }
 
 // difference describes the first agent whose row is wrong in a node's database, or returns "".
-func (m *mixed) difference(n *fleet.Node) string {
+func (m *mixed) difference(n *localcluster.Node) string {
 	conn, err := wdb.ConnectHome(m.t.Context(), n.Home)
 	if err != nil {
 		return err.Error()

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -14,7 +14,7 @@ import (
 // agents, even after a restart without a master.
 func TestReady_FromJoinToRevocation(t *testing.T) {
 	t.Parallel()
-	f := e2e.NewCluster(t, fleet.Options{Workers: 1, Join: true})
+	f := e2e.NewCluster(t, localcluster.Options{Workers: 1, Join: true})
 	master, worker := f.Master(), f.Workers()[0]
 	e2e.Put(t, master, "etc/rules/shop.xml",
 		`<group name="shop,"><rule id="109001" level="9"><match>order failed</match><description>Order</description></rule></group>`)
@@ -40,7 +40,7 @@ func TestReady_FromJoinToRevocation(t *testing.T) {
 // A standby that was down at its revocation still finds itself among the members in its log.
 func TestReady_RevokedStandbyIsNotPromoted(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1, Masters: 2, Join: true})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1, Masters: 2, Join: true})
 	master, standby := f.Nodes()[0], f.Nodes()[1]
 	check.Must(t, standby.Kill())
 	e2e.MustRun(t, master, "ctl", "forget", standby.Name)

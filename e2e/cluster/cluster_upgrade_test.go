@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
@@ -27,8 +27,8 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	previous := need.PreviousBinary.Require(t)
 	current, err := os.Executable()
 	check.Must(t, err)
-	prepare := func(n *fleet.Node) error { return errors.Join(fitEarlierRelease(n), renameMaster(n)) }
-	f := e2e.StartWithRules(t, fleet.Options{Workers: 2, Program: previous, Prepare: prepare})
+	prepare := func(n *localcluster.Node) error { return errors.Join(fitEarlierRelease(n), renameMaster(n)) }
+	f := e2e.StartWithRules(t, localcluster.Options{Workers: 2, Program: previous, Prepare: prepare})
 	master, workers := f.Master(), f.Workers()
 	const agentCount = 30
 	agents, stopAgents := connectAgents(t, f, agentCount)
@@ -41,7 +41,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 	}
 	checkServed("the previous release runs")
 
-	for _, n := range []*fleet.Node{workers[0], master, workers[1]} {
+	for _, n := range []*localcluster.Node{workers[0], master, workers[1]} {
 		check.Must(t, n.Stop(e2e.Within(t, time.Minute)))
 		n.SetProgram(current)
 		check.Must(t, n.Start())
@@ -78,7 +78,7 @@ func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
 }
 
 // renameMaster gives a fleet's master a name that still fits after it has become a worker.
-func renameMaster(n *fleet.Node) error {
+func renameMaster(n *localcluster.Node) error {
 	if n.Role != "master" {
 		return nil
 	}
@@ -93,7 +93,7 @@ func renameMaster(n *fleet.Node) error {
 
 // connectAgents enrols agents and lets them report logins. An agent whose node stops moves
 // to the next one.
-func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fleet, stop func()) {
+func connectAgents(t *testing.T, f *localcluster.Fleet, count int) (agents *simulate.Fleet, stop func()) {
 	t.Helper()
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: 4})
 	check.Must(t, err)
@@ -104,7 +104,7 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 	}
 	e2e.WaitEqual(t, f, time.Minute)
 	agents, err = simulate.NewFleet(simulate.FleetOptions{
-		Keys: e.Keys(), Servers: servers, Rate: max(100, float64(count)), Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Alerts: true,
+		Keys: e.Keys(), Servers: servers, Rate: max(100, float64(count)), Retries: 1, RetryInterval: 100 * time.Millisecond, Homes: localcluster.Homes(f.Nodes()), Alerts: true,
 	})
 	check.Must(t, err)
 	stop = poll.Start(t.Context(), agents.Run)
@@ -113,7 +113,7 @@ func connectAgents(t *testing.T, f *fleet.Fleet, count int) (agents *simulate.Fl
 }
 
 // shareMastersKey creates etc/masters.key on the master and copies it to the workers.
-func shareMastersKey(t *testing.T, master *fleet.Node, workers []*fleet.Node) {
+func shareMastersKey(t *testing.T, master *localcluster.Node, workers []*localcluster.Node) {
 	t.Helper()
 	path := filepath.Join(master.Home, layout.MastersKey)
 	_, err := masterport.CreateKey(path)

@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"testudo/internal/lab/demo"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
@@ -76,7 +76,7 @@ func startDemo(ctx context.Context, t *testing.T, o demo.Options) (shown *transc
 	dir := shortdir.New(t)
 	t.Setenv("TMPDIR", dir)
 	shown = newTranscript()
-	o.Screen, o.Workers, o.Command = screen.New(shown), 2, "testudo"
+	o.Screen, o.Workers, o.Command = terminal.New(shown), 2, "testudo"
 	var result demo.Result
 	var err error
 	var task sync.WaitGroup

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/freeport"
@@ -56,7 +56,7 @@ type prometheus struct {
 
 // startPrometheus runs the example configuration against a cluster. It scrapes more often, and
 // its alerts fire without delay.
-func startPrometheus(t *testing.T, f *fleet.Fleet) prometheus {
+func startPrometheus(t *testing.T, f *localcluster.Fleet) prometheus {
 	t.Helper()
 	var targets []string
 	for _, n := range f.Nodes() {
@@ -126,7 +126,7 @@ func TestMonitoring_WithPrometheus(t *testing.T) {
 	destination, err := net.ListenPacket("udp", "127.0.0.1:0")
 	check.Must(t, err)
 	defer destination.Close()
-	f := e2e.NewCluster(t, fleet.Options{Workers: 3, Masters: 3, Join: true, API: true, Ruleset: e2e.WholeRuleset, Prepare: func(n *fleet.Node) error {
+	f := e2e.NewCluster(t, localcluster.Options{Workers: 3, Masters: 3, Join: true, API: true, Ruleset: e2e.WholeRuleset, Prepare: func(n *localcluster.Node) error {
 		if n.Role != "master" {
 			return nil
 		}
@@ -153,7 +153,7 @@ func TestMonitoring_WithPrometheus(t *testing.T) {
 	stopAgents()
 
 	master := e2e.ElectedMaster(t, f)
-	others := slices.DeleteFunc(slices.Clone(f.Nodes()[:3]), func(n *fleet.Node) bool { return n == master })
+	others := slices.DeleteFunc(slices.Clone(f.Nodes()[:3]), func(n *localcluster.Node) bool { return n == master })
 	worker := f.Nodes()[3]
 	e2e.MustRun(t, master, "ctl", "drain", worker.Name)
 	check.Must(t, others[0].Kill())

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/ops/ctl"
@@ -26,7 +26,7 @@ type enrolLoad struct {
 	newest atomic.Pointer[time.Time] // when the latest successful attempt began
 }
 
-func enrolAddresses(f *fleet.Fleet) []string {
+func enrolAddresses(f *localcluster.Fleet) []string {
 	addresses := make([]string, len(f.Nodes()))
 	for i, n := range f.Nodes() {
 		addresses[i] = n.EnrolAddress()
@@ -34,7 +34,7 @@ func enrolAddresses(f *fleet.Fleet) []string {
 	return addresses
 }
 
-func startEnrolLoad(t *testing.T, f *fleet.Fleet) *enrolLoad {
+func startEnrolLoad(t *testing.T, f *localcluster.Fleet) *enrolLoad {
 	t.Helper()
 	l := new(enrolLoad)
 	l.newest.Store(new(time.Time))
@@ -64,10 +64,10 @@ func (l *enrolLoad) waitNext(t *testing.T) {
 }
 
 // checkKeys stops the load, and checks that every node has every acknowledged key.
-func (l *enrolLoad) checkKeys(t *testing.T, f *fleet.Fleet) {
+func (l *enrolLoad) checkKeys(t *testing.T, f *localcluster.Fleet) {
 	t.Helper()
 	l.stop()
-	check.Must(t, l.CheckHomes(t.Context(), fleet.Homes(f.Nodes()), time.Minute))
+	check.Must(t, l.CheckHomes(t.Context(), localcluster.Homes(f.Nodes()), time.Minute))
 	r := l.Report()
 	t.Logf("%d keys; failed attempts: %v", r.Enrolled, r.Failures)
 	if r.Twice > 0 {
@@ -84,19 +84,21 @@ func (l *enrolLoad) checkKeys(t *testing.T, f *fleet.Fleet) {
 // the old master returns as a standby. No acknowledged key is lost.
 func TestElection_MasterFails(t *testing.T) {
 	t.Parallel() // most of the time is spent waiting for elections
-	type fault struct{ begin, end func(*fleet.Node) error }
-	kill := fault{(*fleet.Node).Kill, (*fleet.Node).Start}
+	type fault struct {
+		begin, end func(*localcluster.Node) error
+	}
+	kill := fault{(*localcluster.Node).Kill, (*localcluster.Node).Start}
 	freeze := fault{
-		func(n *fleet.Node) error { return n.Signal(syscall.SIGSTOP) },
-		func(n *fleet.Node) error { return n.Signal(syscall.SIGCONT) },
+		func(n *localcluster.Node) error { return n.Signal(syscall.SIGSTOP) },
+		func(n *localcluster.Node) error { return n.Signal(syscall.SIGCONT) },
 	}
 	tests := []struct {
 		name    string
-		cluster fleet.Options
+		cluster localcluster.Options
 		faults  []fault
 	}{
-		{"three masters and a worker", fleet.Options{Workers: 3, Masters: 3}, long.Pick([]fault{kill}, []fault{kill, freeze, kill})},
-		{"two masters and a witness", fleet.Options{Workers: 1, Masters: 2, Witness: true}, []fault{kill}},
+		{"three masters and a worker", localcluster.Options{Workers: 3, Masters: 3}, long.Pick([]fault{kill}, []fault{kill, freeze, kill})},
+		{"two masters and a witness", localcluster.Options{Workers: 1, Masters: 2, Witness: true}, []fault{kill}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -114,7 +116,7 @@ func TestElection_MasterFails(t *testing.T) {
 				master := e2e.ElectedMaster(t, f, old)
 				load.waitNext(t)
 				t.Logf("%s took over from %s in %v", master.Name, old.Name, time.Since(began).Round(time.Millisecond))
-				if reports, err := ctl.New(master.Home).Why(t.Context(), old.Name); err != nil || reports[0].State != why.Gone {
+				if reports, err := ctl.New(master.Home).Why(t.Context(), old.Name); err != nil || reports[0].State != health.Gone {
 					t.Errorf("the new master reports the old one as %+v, %v", reports, err)
 				}
 				check.Must(t, fault.end(old))

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/e2e"
 )
@@ -42,7 +42,7 @@ func TestFailover_KeepsTheVersionOfANewCluster(t *testing.T) {
 	first := c.WaitMaster(c.Nodes...)
 	first.Stop()
 	master := c.WaitMaster(c.Others(first)...)
-	if choice, err := release.Choose(master.Home, release.Auto); err != nil || choice.Presented != release.Newest {
+	if choice, err := wazuhversion.Choose(master.Home, wazuhversion.Auto); err != nil || choice.Presented != wazuhversion.Newest {
 		t.Errorf("the next master presents %s: %v", choice.Presented, err)
 	}
 }

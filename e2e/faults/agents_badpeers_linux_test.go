@@ -18,7 +18,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -38,9 +38,9 @@ func (a *connectWatcher) Connected(fakeagent.Server, time.Duration) {
 // An agent that has enrolled at one node can connect to another one immediately.
 func TestLine_KeyIsKnownEverywhere(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 2})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 2})
 	master, w1, w2 := f.Master(), f.Workers()[0], f.Workers()[1]
-	for _, route := range [][2]*fleet.Node{{master, w1}, {w1, w2}, {w1, master}} {
+	for _, route := range [][2]*localcluster.Node{{master, w1}, {w1, w2}, {w1, master}} {
 		a := &connectWatcher{connected: make(chan struct{})}
 		began := time.Now()
 		agent, err := fakeagent.New(fakeagent.Config{
@@ -117,7 +117,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 	if testing.Short() {
 		visits = 100
 	}
-	f := e2e.StartCluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+	f := e2e.StartCluster(t, localcluster.Options{Prepare: func(n *localcluster.Node) error {
 		options := []byte("remoted.verify_msg_id=1\nremoted.worker_pool=1\n")
 		if err := os.WriteFile(filepath.Join(n.Home, "etc/local_internal_options.conf"), options, 0o640); err != nil {
 			return err

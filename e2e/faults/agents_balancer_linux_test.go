@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -86,10 +86,10 @@ func passBytes(to, from *net.TCPConn) {
 	_ = to.CloseWrite()
 }
 
-func agentAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.AgentPort) }
+func agentAddress(n *localcluster.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.AgentPort) }
 
 // enableArchives configures a node to archive all events.
-func enableArchives(n *fleet.Node) error {
+func enableArchives(n *localcluster.Node) error {
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -116,7 +116,7 @@ func TestLine_ThroughLoadBalancer(t *testing.T) {
 	if testing.Short() {
 		agents, rate = min(agents, 60), 150
 	}
-	f := e2e.StartCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 2, Prepare: enableArchives})
 	var nodes, homes []string
 	for _, n := range f.Nodes() {
 		nodes, homes = append(nodes, agentAddress(n)), append(homes, n.Home)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/check"
@@ -23,18 +23,18 @@ const movingAgents = 60
 
 // sendNumberedEvents runs agents until the returned function is called, which checks that each
 // of their events has arrived once.
-func sendNumberedEvents(t *testing.T, f *fleet.Fleet, addresses ...string) (finish func()) {
+func sendNumberedEvents(t *testing.T, f *localcluster.Fleet, addresses ...string) (finish func()) {
 	t.Helper()
 	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{e2e.EnrolAddress(f.Master())}, Count: movingAgents, Tries: 3})
 	check.Must(t, err)
 	enrolment.Run(t.Context())
-	check.Must(t, enrolment.CheckHomes(t.Context(), fleet.Homes(f.Nodes()), time.Minute))
+	check.Must(t, enrolment.CheckHomes(t.Context(), localcluster.Homes(f.Nodes()), time.Minute))
 	var servers []fakeagent.Server
 	for _, address := range addresses {
 		servers = append(servers, fakeagent.Server{Address: address})
 	}
 	agents, err := simulate.NewFleet(simulate.FleetOptions{
-		Keys: enrolment.Keys(), Servers: servers, Rate: long.Pick(60.0, 300), RetryInterval: 100 * time.Millisecond, Homes: fleet.Homes(f.Nodes()), Patience: time.Minute,
+		Keys: enrolment.Keys(), Servers: servers, Rate: long.Pick(60.0, 300), RetryInterval: 100 * time.Millisecond, Homes: localcluster.Homes(f.Nodes()), Patience: time.Minute,
 	})
 	check.Must(t, err)
 	ctx, stop := context.WithCancel(t.Context())
@@ -52,7 +52,7 @@ func sendNumberedEvents(t *testing.T, f *fleet.Fleet, addresses ...string) (fini
 }
 
 // awaitAgents waits until all agents are connected, and want accepts the nodes' counts.
-func awaitAgents(t *testing.T, f *fleet.Fleet, want func(counts []int) bool) {
+func awaitAgents(t *testing.T, f *localcluster.Fleet, want func(counts []int) bool) {
 	t.Helper()
 	check.Within(t, time.Minute, func() string {
 		var list struct{ Nodes []ctl.Node }
@@ -74,7 +74,7 @@ func awaitAgents(t *testing.T, f *fleet.Fleet, want func(counts []int) bool) {
 
 func isEven(counts []int) bool { return min(counts[0], counts[1], counts[2]) >= movingAgents/3*9/10 }
 
-func runCtl(t *testing.T, n *fleet.Node, args ...string) string {
+func runCtl(t *testing.T, n *localcluster.Node, args ...string) string {
 	t.Helper()
 	out, err := n.Run(t.Context(), "", append([]string{"ctl"}, args...)...)
 	if err != nil && args[0] != "why" { // its exit code is 3 for a drained node
@@ -86,7 +86,7 @@ func runCtl(t *testing.T, n *fleet.Node, args ...string) string {
 // Agents that list all nodes are spread, leave a drained node, and return to it.
 func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 2, Prepare: enableArchives})
 	master, a, b := f.Master(), f.Workers()[0], f.Workers()[1]
 	finish := sendNumberedEvents(t, f, agentAddress(master), agentAddress(a), agentAddress(b))
 	runCtl(t, b, "drain", a.Name)
@@ -114,7 +114,7 @@ func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 	if text, _ := a.Run(t.Context(), "", "doctor"); !strings.Contains(text, "closed its agents' port, because it is drained") {
 		t.Errorf("doctor:\n%s", text)
 	}
-	for _, n := range []*fleet.Node{master, a} {
+	for _, n := range []*localcluster.Node{master, a} {
 		runCtl(t, b, "undrain", n.Name, "--timeout", "1ms")
 	}
 	runCtl(t, a, "rebalance")
@@ -127,7 +127,7 @@ func TestDrain_AgentsWithSeveralServers(t *testing.T) {
 func TestRestart_AgentsReturn(t *testing.T) {
 	long.Only(t, "restarts two nodes under the load of 60 agents")
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 2, Prepare: enableArchives})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 2, Prepare: enableArchives})
 	master, a := f.Master(), f.Workers()[0]
 	nodes := []string{agentAddress(master), agentAddress(a), agentAddress(f.Workers()[1])}
 	var address string

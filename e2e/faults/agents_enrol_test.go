@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/keyhistory"
@@ -24,7 +24,7 @@ const authSocket = "queue/sockets/auth"
 // enrolTest is a cluster at which agents enrol while faults are injected.
 type enrolTest struct {
 	t       *testing.T
-	f       *fleet.Fleet
+	f       *localcluster.Fleet
 	h       *keyhistory.History
 	proxies map[string]*proxy // each worker's proxy to the master, by worker name
 
@@ -55,7 +55,7 @@ func newEnrolTest(t *testing.T, workers int, seed uint64) *enrolTest {
 		t: t, proxies: map[string]*proxy{}, random: rand.New(rand.NewPCG(seed, 9)),
 	}
 	e.h = &keyhistory.History{Master: "master", KeepsRemoved: e.randomBelow(2) == 0, Grace: 2 * time.Second}
-	e.f = e2e.StartCluster(t, fleet.Options{Workers: workers, Prepare: func(n *fleet.Node) error {
+	e.f = e2e.StartCluster(t, localcluster.Options{Workers: workers, Prepare: func(n *localcluster.Node) error {
 		if n.Role == "master" {
 			if e.h.KeepsRemoved {
 				return keepRemoved(n)
@@ -69,7 +69,7 @@ func newEnrolTest(t *testing.T, workers int, seed uint64) *enrolTest {
 }
 
 // keepRemoved configures a master to keep the lines of removed agents in client.keys.
-func keepRemoved(n *fleet.Node) error {
+func keepRemoved(n *localcluster.Node) error {
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -82,7 +82,7 @@ func keepRemoved(n *fleet.Node) error {
 	return os.WriteFile(path, []byte(changed), 0o640)
 }
 
-func (e *enrolTest) node() *fleet.Node { return e.f.Nodes()[e.randomBelow(len(e.f.Nodes()))] }
+func (e *enrolTest) node() *localcluster.Node { return e.f.Nodes()[e.randomBelow(len(e.f.Nodes()))] }
 
 // attempt sends one enrolment request to a random node.
 func (e *enrolTest) attempt(ctx context.Context, r keyhistory.Registration) *keyhistory.Registration {
@@ -179,7 +179,7 @@ func (e *enrolTest) someID() string {
 
 // injectFaults kills random nodes, or cuts or stalls their connections to the master,
 // until ctx ends.
-func (e *enrolTest) injectFaults(ctx context.Context, limit time.Duration, nodes []*fleet.Node) (kills, cuts int) {
+func (e *enrolTest) injectFaults(ctx context.Context, limit time.Duration, nodes []*localcluster.Node) (kills, cuts int) {
 	for e.nap(ctx, limit) {
 		n := nodes[e.randomBelow(len(nodes))]
 		p := e.proxies[n.Name]
@@ -207,7 +207,7 @@ func (e *enrolTest) injectFaults(ctx context.Context, limit time.Duration, nodes
 
 // kill kills a node and restarts it. One time in five it stops the node cleanly
 // instead.
-func (e *enrolTest) kill(n *fleet.Node) {
+func (e *enrolTest) kill(n *localcluster.Node) {
 	var err error
 	if e.randomBelow(5) == 0 {
 		err = n.Stop(e2e.Within(e.t, 20*time.Second))

@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/keyhistory"
 )
 
 // finalState returns a node's client.keys and the agents in its database.
-func finalState(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
+func finalState(ctx context.Context, n *localcluster.Node) (keyhistory.Final, error) {
 	keys, err := os.ReadFile(filepath.Join(n.Home, "etc/client.keys"))
 	if err != nil {
 		return keyhistory.Final{}, err
@@ -25,7 +25,7 @@ func finalState(ctx context.Context, n *fleet.Node) (keyhistory.Final, error) {
 	return keyhistory.Final{Node: n.Name, Keys: keys, Rows: rows}, err
 }
 
-func agentRows(ctx context.Context, n *fleet.Node) ([]keyhistory.Entry, error) {
+func agentRows(ctx context.Context, n *localcluster.Node) ([]keyhistory.Entry, error) {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/freeport"
@@ -85,7 +85,7 @@ func (s *fakeSystemd) end(job string) {
 // arrives while no process runs isn't lost. A stop closes the ports.
 func TestRestart_KeepsSockets(t *testing.T) {
 	t.Parallel()
-	f := e2e.NewCluster(t, fleet.Options{Prepare: enableArchives})
+	f := e2e.NewCluster(t, localcluster.Options{Prepare: enableArchives})
 	n := f.Master()
 	syslogPort := freeport.New(t)
 	protocols := []string{"tcp", "udp"}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -21,7 +21,7 @@ import (
 func TestBucket_IsOneMoreDestination(t *testing.T) {
 	t.Parallel()
 	server := storetest.Mock(t)
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1, Join: true, BeforeJoin: func(n *fleet.Node) error {
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1, Join: true, BeforeJoin: func(n *localcluster.Node) error {
 		return e2e.Save(n.Home, "etc/rules/flood.xml", []byte(floodRule))
 	}})
 	master, worker := f.Master(), f.Workers()[0]
@@ -45,7 +45,7 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 			return ""
 		})
 	}
-	wantStop := func(n *fleet.Node, warns bool) {
+	wantStop := func(n *localcluster.Node, warns bool) {
 		t.Helper()
 		if output, code := (&machine{Node: n}).command("stop"); code != 0 || strings.Contains(output, "Keep its disk") != warns {
 			t.Errorf("stop has exit code %d, and says: %s", code, output)

@@ -18,7 +18,7 @@ import (
 
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -186,7 +186,7 @@ func agentKey(id int) string { return fmt.Sprintf("%064x", id) }
 
 // writeKeys writes a client.keys with the agents 1 to last. A node deletes the rows of
 // agents that have no key.
-func writeKeys(t *testing.T, n *fleet.Node, last int) {
+func writeKeys(t *testing.T, n *localcluster.Node, last int) {
 	t.Helper()
 	var b strings.Builder
 	for id := 1; id <= last; id++ {
@@ -197,7 +197,7 @@ func writeKeys(t *testing.T, n *fleet.Node, last int) {
 
 // groupsMissing returns "" if the groups g0 to g3 are in the node's database, and
 // otherwise describes the problem.
-func groupsMissing(t *testing.T, n *fleet.Node) string {
+func groupsMissing(t *testing.T, n *localcluster.Node) string {
 	t.Helper()
 	conn, err := dialDatabase(e2e.Within(t, time.Minute), n.Home)
 	if err != nil {
@@ -248,7 +248,7 @@ func queryRows(ctx context.Context, conn *wdb.Conn, ids []int) (map[int]dbRow, e
 
 // checkRows checks that a node's database has all acknowledged writes. Unless all is
 // set, it checks only the agents written since the last check.
-func checkRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) {
+func checkRows(t *testing.T, n *localcluster.Node, clients []*reporter, all bool) {
 	t.Helper()
 	if err := tryCheckRows(t, n, clients, all); err != nil {
 		t.Fatal(err)
@@ -256,7 +256,7 @@ func checkRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) {
 }
 
 // tryCheckRows is like checkRows, but returns an error if the node refuses the query.
-func tryCheckRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) error {
+func tryCheckRows(t *testing.T, n *localcluster.Node, clients []*reporter, all bool) error {
 	t.Helper()
 	conn, err := dialDatabase(e2e.Within(t, time.Minute), n.Home)
 	if err != nil {
@@ -290,7 +290,7 @@ func tryCheckRows(t *testing.T, n *fleet.Node, clients []*reporter, all bool) er
 
 // burst lets all clients write concurrently and kills the node after the given number
 // of acknowledged writes.
-func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (answered int64) {
+func burst(t *testing.T, n *localcluster.Node, clients []*reporter, answers int64) (answered int64) {
 	t.Helper()
 	var count atomic.Int64
 	enough := make(chan struct{})
@@ -322,7 +322,7 @@ func burst(t *testing.T, n *fleet.Node, clients []*reporter, answers int64) (ans
 // externalListener disables a node's agent listener, so that the test can write the
 // agents' states itself. The real listener would mark all agents as disconnected when
 // it starts.
-func externalListener(n *fleet.Node) error {
+func externalListener(n *localcluster.Node) error {
 	path := filepath.Join(n.Home, layout.Settings)
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -344,7 +344,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 		kills = min(kills, 15)
 	}
 	seed := seedOf(t)
-	f := e2e.NewCluster(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+	f := e2e.NewCluster(t, localcluster.Options{Prepare: func(n *localcluster.Node) error {
 		for i := range 4 {
 			if err := os.MkdirAll(filepath.Join(n.Home, fmt.Sprintf("etc/shared/g%d", i)), 0o770); err != nil {
 				return err
@@ -400,7 +400,7 @@ func TestDatabase_KilledInWriteBursts(t *testing.T) {
 
 // checkAgentDB runs SQLite's integrity check on the agent database of a stopped node,
 // including any journal that a kill left behind.
-func checkAgentDB(t *testing.T, n *fleet.Node) {
+func checkAgentDB(t *testing.T, n *localcluster.Node) {
 	t.Helper()
 	db, err := sqlitedb.Open(t.Context(), sqlitedb.Options{
 		Path: filepath.Join(n.Home, layout.GlobalDB), ReadOnly: true, Setup: func(*sqlitedb.Conn) error { return nil },

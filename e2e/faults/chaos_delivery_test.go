@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -31,7 +31,7 @@ func TestKill_Deliveries(t *testing.T) {
 	t.Cleanup(hook.Close)
 	mail := e2e.StartMailServer(t)
 
-	f := e2e.NewCluster(t, fleet.Options{})
+	f := e2e.NewCluster(t, localcluster.Options{})
 	n := f.Master()
 	e2e.Put(t, n, "etc/rules/delivered.xml", `<group name="d,"><rule id="100910" level="13"><match>delivered-event</match><description>D</description></rule></group>`)
 	e2e.Put(t, n, "active-response/bin/note", "#!/bin/sh\nhead -1 >> "+n.Home+"/var/responses\n")

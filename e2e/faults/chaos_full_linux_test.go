@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/cluster/exchange/filestate"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -29,7 +29,7 @@ func growDisk(t *testing.T, dir string, kib int) {
 // clusterWithSmallDisk creates a master and a worker, and mounts a small file system on
 // the subdirectory sub of the named node. If sub is ".", the node's whole directory is
 // on that file system.
-func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *fleet.Fleet, n *fleet.Node, dir string) {
+func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *localcluster.Fleet, n *localcluster.Node, dir string) {
 	t.Helper()
 	top := shortdir.New(t)
 	if sub == "." {
@@ -39,7 +39,7 @@ func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *fleet.Fle
 		}
 		e2e.MountTmpfs(t, dir, kib)
 	}
-	f = e2e.NewCluster(t, fleet.Options{Workers: 1, Dir: top, Keep: true, Prepare: externalListener})
+	f = e2e.NewCluster(t, localcluster.Options{Workers: 1, Dir: top, Keep: true, Prepare: externalListener})
 	for _, n = range f.Nodes() {
 		if n.Name == name {
 			break
@@ -86,7 +86,7 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 	}
 }
 
-func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
+func fullDisk(t *testing.T, f *localcluster.Fleet, dir string, ownLog, states bool) {
 	if err := f.Start(e2e.Within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +136,7 @@ func fullDisk(t *testing.T, f *fleet.Fleet, dir string, ownLog, states bool) {
 
 // failedRow looks in the database of the node "at" for a failed sync of the given file
 // on the given node. It returns a zero row if there is none.
-func failedRow(t *testing.T, at *fleet.Node, node, file string) filestate.Row {
+func failedRow(t *testing.T, at *localcluster.Node, node, file string) filestate.Row {
 	t.Helper()
 	rows, err := filestate.Query(t.Context(), filepath.Join(at.Home, "queue/db/cluster.db"),
 		filestate.Filter{Node: node, State: filestate.Failed, FilePrefix: file})

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -93,7 +93,7 @@ func isDiskFull(text string) bool {
 		text == "An error occurred during the set of the groups"
 }
 
-func writeAll(t *testing.T, n *fleet.Node, clients []*reporter, answers, refusals int) {
+func writeAll(t *testing.T, n *localcluster.Node, clients []*reporter, answers, refusals int) {
 	t.Helper()
 	g, ctx := errgroup.WithContext(e2e.Within(t, time.Minute))
 	for _, r := range clients {
@@ -106,7 +106,7 @@ func writeAll(t *testing.T, n *fleet.Node, clients []*reporter, answers, refusal
 
 // fullLog returns a node's log, without incomplete lines, followed by the node's
 // standard error. Lines that the node couldn't write to its log go to standard error.
-func fullLog(n *fleet.Node) string {
+func fullLog(n *localcluster.Node) string {
 	output, err := os.ReadFile(filepath.Join(filepath.Dir(n.Home), n.Name+".out"))
 	if err != nil {
 		return err.Error()
@@ -145,8 +145,8 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 
 // fullNode is a cluster in which one node has a small disk.
 type fullNode struct {
-	*fleet.Fleet
-	node    *fleet.Node
+	*localcluster.Fleet
+	node    *localcluster.Node
 	dir     string
 	all     bool // the small disk holds the node's whole directory, not only its databases
 	clients []*reporter
@@ -187,7 +187,7 @@ func (f *fullNode) begin(t *testing.T) {
 	f.pid, f.old = f.node.PID(), mustReadFile(t, f.node, "etc/client.keys")
 }
 
-func agentsMissing(t *testing.T, n *fleet.Node) string {
+func agentsMissing(t *testing.T, n *localcluster.Node) string {
 	t.Helper()
 	conn, err := dialDatabase(e2e.Within(t, time.Minute), n.Home)
 	if err != nil {
@@ -204,7 +204,7 @@ func agentsMissing(t *testing.T, n *fleet.Node) string {
 	return ""
 }
 
-func mustReadFile(t *testing.T, n *fleet.Node, path string) string {
+func mustReadFile(t *testing.T, n *localcluster.Node, path string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(n.Home, path))
 	check.Must(t, err)

@@ -21,7 +21,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -65,7 +65,7 @@ type indexing struct {
 	began    time.Time
 	indexer  *indexertest.Server
 	proxy    *indexertest.Proxy
-	nodes    []*fleet.Node
+	nodes    []*localcluster.Node
 	zoneFile string
 	patience time.Duration // bounds each wait
 	share    int           // alerts for each fault
@@ -79,11 +79,11 @@ func startIndexing(t *testing.T) *indexing {
 	s.setZone(-12 * time.Hour)
 	s.began = time.Now().Local() // this loads our own zone, so that TZ affects only the nodes
 	t.Setenv("TZ", s.zoneFile)
-	s.nodes = e2e.StartCluster(t, fleet.Options{Workers: 2, Prepare: s.configure}).Nodes()
+	s.nodes = e2e.StartCluster(t, localcluster.Options{Workers: 2, Prepare: s.configure}).Nodes()
 	return s
 }
 
-func (s *indexing) configure(n *fleet.Node) error {
+func (s *indexing) configure(n *localcluster.Node) error {
 	conf, err := os.ReadFile(filepath.Join(n.Home, "etc/ossec.conf"))
 	for path, text := range map[string]string{
 		layout.Settings: fmt.Sprintf(`metrics: {address: %q}
@@ -111,7 +111,7 @@ func (s *indexing) setZone(offset time.Duration) {
 }
 
 // send sends numbered logins to a node. Each raises one alert.
-func (s *indexing) send(n *fleet.Node, events int, origin string) error {
+func (s *indexing) send(n *localcluster.Node, events int, origin string) error {
 	conn, err := net.Dial("unixgram", filepath.Join(n.Home, layout.EventSocket))
 	if err != nil {
 		return err
@@ -147,7 +147,7 @@ type delivery struct {
 	conditions status.Conditions
 }
 
-func (s *indexing) delivery(n *fleet.Node) (d delivery) {
+func (s *indexing) delivery(n *localcluster.Node) (d delivery) {
 	var page struct {
 		Notifications forward.Statuses
 		Conditions    status.Conditions
@@ -296,7 +296,7 @@ func (s *indexing) killMaster() {
 	s.awaitAll("deliveries after the master's restart", isDelivering)
 }
 
-func (s *indexing) restart(n *fleet.Node) {
+func (s *indexing) restart(n *localcluster.Node) {
 	check.Must(s.t, n.Start(), n.WaitReady(e2e.Within(s.t, s.patience)))
 }
 
@@ -307,7 +307,7 @@ func (s *indexing) awaitRotation() {
 }
 
 // alertFiles returns the paths of a node's files of alerts.
-func alertFiles(t *testing.T, n *fleet.Node) (paths []string) {
+func alertFiles(t *testing.T, n *localcluster.Node) (paths []string) {
 	for _, pattern := range []string{"*/*/*.json", "*/*/*.json.gz"} {
 		found, err := filepath.Glob(filepath.Join(n.Home, layout.AlertsDir, pattern))
 		check.Must(t, err)
@@ -331,7 +331,7 @@ var storedFields = []string{"timestamp", "cluster.node", "rule.id", "agent.id", 
 
 // alertsInFiles counts the copies of each alert in all files of the nodes. A file that is
 // being compressed may be read twice, or not at all.
-func alertsInFiles(t *testing.T, nodes []*fleet.Node) map[storedAlert]int {
+func alertsInFiles(t *testing.T, nodes []*localcluster.Node) map[storedAlert]int {
 	all := map[storedAlert]int{}
 	for _, n := range nodes {
 		for _, path := range alertFiles(t, n) {

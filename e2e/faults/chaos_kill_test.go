@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
 )
@@ -55,7 +55,7 @@ func (w *fileWriter) write(ctx context.Context) <-chan error {
 
 // transferPhase reports whether a node has a zip archive of synchronised files in
 // queue/cluster, and whether it has started to unpack it.
-func transferPhase(n *fleet.Node) (receiving, applying bool) {
+func transferPhase(n *localcluster.Node) (receiving, applying bool) {
 	for _, pattern := range []string{"*.zip", "*dir"} {
 		found, err := filepath.Glob(filepath.Join(n.Home, "queue/cluster/*", pattern))
 		if err == nil && len(found) > 0 {
@@ -77,7 +77,7 @@ type killer struct {
 // wait blocks until the moment of the next kill. Half of the time it sleeps for a
 // random duration, which may end while the node is still starting. Otherwise it waits
 // until the node is receiving or unpacking synchronised files.
-func (k *killer) wait(t *testing.T, n *fleet.Node) {
+func (k *killer) wait(t *testing.T, n *localcluster.Node) {
 	t.Helper()
 	longest := min(max(2*time.Until(k.until)/time.Duration(k.left), 50*time.Millisecond), time.Second)
 	k.left--
@@ -106,7 +106,7 @@ func (k *killer) wait(t *testing.T, n *fleet.Node) {
 
 // kill kills a node at a random moment, checks the worker's files and restarts the
 // node.
-func (k *killer) kill(t *testing.T, n, worker *fleet.Node) {
+func (k *killer) kill(t *testing.T, n, worker *localcluster.Node) {
 	t.Helper()
 	k.wait(t, n)
 	if err := n.Kill(); err != nil {
@@ -131,7 +131,7 @@ func TestKill_AtRandomInstants(t *testing.T) {
 		kills, span = min(kills, 20), min(span, 7*time.Second)
 	}
 	seed := seedOf(t)
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1})
 	k := &killer{Rand: rand.New(rand.NewPCG(seed, 2)), until: time.Now().Add(span), left: kills}
 	master, worker := f.Master(), f.Workers()[0]
 	ctx, stop := context.WithCancel(t.Context())

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -21,7 +21,7 @@ import (
 // while doing so.
 func TestLife_KilledWhileCleaning(t *testing.T) {
 	t.Parallel()
-	f := e2e.NewCluster(t, fleet.Options{})
+	f := e2e.NewCluster(t, localcluster.Options{})
 	master := f.Master()
 	queue := filepath.Join(master.Home, "queue/cluster")
 	for i := range long.Pick(500, 2_000) {
@@ -59,7 +59,7 @@ func TestLife_KilledWhileCleaning(t *testing.T) {
 
 func TestLife_SecondInstanceIsRefused(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1})
 	master := f.Master()
 	left := filepath.Join(master.Home, "queue/cluster/not-yours")
 	if err := os.WriteFile(left, nil, 0o600); err != nil {
@@ -84,11 +84,11 @@ func TestLife_SecondInstanceIsRefused(t *testing.T) {
 // A master or worker exits within seconds of a SIGTERM during a synchronisation.
 func TestLife_TerminatedDuringASync(t *testing.T) {
 	// Not parallel: the test measures time.
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1})
 	master, worker := f.Master(), f.Workers()[0]
 	w := newFileWriter(master.Home, seedOf(t))
 	for round := range long.Pick(2, 4) {
-		n := []*fleet.Node{master, worker}[round%2]
+		n := []*localcluster.Node{master, worker}[round%2]
 		check.Within(t, time.Minute, func() string { // a transfer may end unseen, so each attempt causes a new one
 			for i := range long.Pick(2, 4) {
 				path := fmt.Sprintf("%s/%s-large%d", chaosDirs[2], fileMagic, i)
@@ -124,7 +124,7 @@ func TestLife_TerminatedDuringASync(t *testing.T) {
 
 func TestLife_LogIsReopenedOnHangup(t *testing.T) {
 	t.Parallel()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1})
 	master := f.Master()
 	log := filepath.Join(master.Home, "logs/cluster.log")
 	if err := os.Rename(log, log+".1"); err != nil {

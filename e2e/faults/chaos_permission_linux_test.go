@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/home"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/need"
@@ -63,7 +63,7 @@ func copyProgram(to string) error {
 // restored.
 func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	uid, gid, _ := home.Identity()
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *fleet.Node) error {
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1, Program: asAccount(t), Prepare: func(n *localcluster.Node) error {
 		// The wazuh account must be able to enter the temporary directory that holds
 		// the nodes.
 		if err := os.Chmod(filepath.Dir(n.Home), 0o755); err != nil {
@@ -116,7 +116,7 @@ func TestPermission_DeniedOnEitherEnd(t *testing.T) {
 	verify(t, f)
 }
 
-func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
+func chmod(t *testing.T, n *localcluster.Node, path string, mode os.FileMode) {
 	t.Helper()
 	if err := os.Chmod(filepath.Join(n.Home, path), mode); err != nil {
 		t.Fatal(err)
@@ -125,7 +125,7 @@ func chmod(t *testing.T, n *fleet.Node, path string, mode os.FileMode) {
 
 // waitFailed waits until the database of the node "at" records that the file failed to
 // sync on the given node, for the given reason.
-func waitFailed(t *testing.T, at *fleet.Node, node, file, why string) {
+func waitFailed(t *testing.T, at *localcluster.Node, node, file, why string) {
 	t.Helper()
 	check.Within(t, 15*time.Second, func() string {
 		if row := failedRow(t, at, node, file); row.State != filestate.Failed || !strings.Contains(row.Reason, why) {

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -41,7 +41,7 @@ var numberedFiles = []string{"logs/alerts/alerts.json", "logs/alerts/alerts.log"
 // numbered sends numbered events to a node, from agents and by all other ways.
 type numbered struct {
 	t      *testing.T
-	node   *fleet.Node
+	node   *localcluster.Node
 	keys   []agent.Key
 	syslog string         // address of the TCP port
 	alerts map[string]int // by source, over all rounds
@@ -50,7 +50,7 @@ type numbered struct {
 	sent map[string]int // by source, in this round
 }
 
-func startNumbered(t *testing.T, f *fleet.Fleet, agents int) *numbered {
+func startNumbered(t *testing.T, f *localcluster.Fleet, agents int) *numbered {
 	t.Helper()
 	n, port := f.Master(), freeport.New(t)
 	l := &numbered{t: t, node: n, syslog: fmt.Sprintf("127.0.0.1:%d", port), alerts: map[string]int{}}
@@ -235,7 +235,7 @@ func TestKill_EventsAtFullLoad(t *testing.T) {
 	if err != nil {
 		rounds = 2
 	}
-	l, random := startNumbered(t, e2e.NewCluster(t, fleet.Options{}), 20), rand.New(rand.NewPCG(seedOf(t), 0))
+	l, random := startNumbered(t, e2e.NewCluster(t, localcluster.Options{}), 20), rand.New(rand.NewPCG(seedOf(t), 0))
 	restart := func() { check.Must(t, l.node.Start(), l.node.WaitReady(e2e.Within(t, time.Minute))) }
 	for round := range rounds {
 		const received = `agent_messages_received_total{kind="event"}`
@@ -277,7 +277,7 @@ func TestFull_EventsWait(t *testing.T) {
 	}
 	top := t.TempDir()
 	e2e.MountTmpfs(t, top, roomyKiB)
-	l := startNumbered(t, e2e.NewCluster(t, fleet.Options{Dir: top, Keep: true}), 10)
+	l := startNumbered(t, e2e.NewCluster(t, localcluster.Options{Dir: top, Keep: true}), 10)
 	isReady := func() bool { _, err := l.node.Get(t.Context(), "/readyz"); return err == nil }
 	stop := l.send(10 * time.Millisecond)
 	check.Eventually(t, "the agents are connected", func() bool { return l.metric("agent_connections") == len(l.keys) })

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -28,14 +28,14 @@ type syncingAgent struct {
 	id     agent.ID
 	tables []*agentmodel.Table
 	proxy  *proxy
-	node   *fleet.Node // the proxy's target
+	node   *localcluster.Node // the proxy's target
 
 	untilFault atomic.Int64  // rows left until the fault; the proxy stalls the row that brings it to 0
 	stuck      chan struct{} // signalled when the stalled row has been queued
 	resume     chan struct{} // lets the agent continue
 }
 
-func startSyncingAgent(t *testing.T, key agent.Key, tables []*agentmodel.Table, node *fleet.Node) *syncingAgent {
+func startSyncingAgent(t *testing.T, key agent.Key, tables []*agentmodel.Table, node *localcluster.Node) *syncingAgent {
 	t.Helper()
 	a := &syncingAgent{t: t, id: key.ID, tables: tables, proxy: newProxy(t), stuck: make(chan struct{}, 1), resume: make(chan struct{}, 1)}
 	a.routeTo(node)
@@ -55,7 +55,7 @@ func startSyncingAgent(t *testing.T, key agent.Key, tables []*agentmodel.Table, 
 	return a
 }
 
-func (a *syncingAgent) routeTo(n *fleet.Node) {
+func (a *syncingAgent) routeTo(n *localcluster.Node) {
 	a.proxy.mu.Lock()
 	defer a.proxy.mu.Unlock()
 	a.node, a.proxy.target = n, n.AgentAddress()
@@ -171,7 +171,7 @@ func TestTables_AgreeAfterInterruptedSynchronisation(t *testing.T) {
 		keys[i] = agent.Key{ID: id, Text: id.String(), Name: agentName(i + 1), Address: "any", Secret: agent.NewSecret(fmt.Sprintf("%064d", i))}
 		lines += keys[i].Line() + "\n"
 	}
-	f := e2e.StartCluster(t, fleet.Options{Workers: 1, Prepare: func(n *fleet.Node) error { return e2e.Save(n.Home, "etc/client.keys", []byte(lines)) }})
+	f := e2e.StartCluster(t, localcluster.Options{Workers: 1, Prepare: func(n *localcluster.Node) error { return e2e.Save(n.Home, "etc/client.keys", []byte(lines)) }})
 	master, worker := f.Master(), f.Workers()[0]
 	for _, fault := range []struct {
 		name  string
@@ -179,7 +179,7 @@ func TestTables_AgreeAfterInterruptedSynchronisation(t *testing.T) {
 	}{
 		{"connection cut", func(*syncingAgent) {}},
 		{"agent moved", func(a *syncingAgent) {
-			a.routeTo(map[*fleet.Node]*fleet.Node{master: worker, worker: master}[a.node])
+			a.routeTo(map[*localcluster.Node]*localcluster.Node{master: worker, worker: master}[a.node])
 		}},
 		{"node killed", func(a *syncingAgent) {
 			if err := errors.Join(a.node.Kill(), a.node.Start(), a.node.WaitReady(e2e.Within(a.t, time.Minute))); err != nil {

@@ -13,8 +13,8 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/reserve"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/installation/diskreserve"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -33,10 +33,10 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 		check.Must(t, os.Mkdir(filepath.Join(top, name), 0o770))
 		e2e.MountTmpfs(t, filepath.Join(top, name), volumeKiB)
 	}
-	f := e2e.NewCluster(t, fleet.Options{
+	f := e2e.NewCluster(t, localcluster.Options{
 		Workers: 2, Masters: 3, Join: true, API: true, Dir: top, Keep: true, Flags: []string{"--settings", mounted},
 		Env: []string{"TZ=" + long.DaytimeZone(time.Now())}, // midnight's compression would make room
-		BeforeJoin: func(n *fleet.Node) error {
+		BeforeJoin: func(n *localcluster.Node) error {
 			e2e.Put(t, n, config.APIConfPath, e2e.ReadFile(n, config.APIConfPath)+"access:\n  max_request_per_minute: 0\n")
 			return e2e.Save(n.Home, saleRulePath, []byte(saleRule(0)))
 		},
@@ -44,7 +44,7 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 	t.Cleanup(func() {
 		for _, n := range f.Nodes() {
 			if t.Failed() {
-				t.Logf("%s has %+v, and this log:\n%s", n.Name, reserve.At(n.Home), fullLog(n))
+				t.Logf("%s has %+v, and this log:\n%s", n.Name, diskreserve.At(n.Home), fullLog(n))
 			}
 		}
 	})
@@ -94,7 +94,7 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 
 // sellUntilFull sends long, numbered events until a node is no longer ready. It returns how many of
 // them the node has stored at least.
-func sellUntilFull(t *testing.T, n *fleet.Node) (read int) {
+func sellUntilFull(t *testing.T, n *localcluster.Node) (read int) {
 	const maxInSocket = 64 // far more than the sender's buffer holds
 	conn := e2e.DialEvents(t, n.Home)
 	sent := 0
@@ -120,7 +120,7 @@ func sellUntilFull(t *testing.T, n *fleet.Node) (read int) {
 	return sent - maxInSocket
 }
 
-func awaitStatus(t *testing.T, n *fleet.Node, want string) {
+func awaitStatus(t *testing.T, n *localcluster.Node, want string) {
 	t.Helper()
 	check.Within(t, e2e.Patience, func() string {
 		if output, _ := (&machine{Node: n}).command("status"); !strings.Contains(output, want) {
@@ -132,10 +132,10 @@ func awaitStatus(t *testing.T, n *fleet.Node, want string) {
 
 // awaitSales logs in at the last node, and searches until the number of each node's alerts is right.
 // Those of a complete search must be numbered without gaps or repeats.
-func awaitSales(t *testing.T, f *fleet.Fleet, isRight func(found map[string]int, isComplete bool) bool) {
+func awaitSales(t *testing.T, f *localcluster.Fleet, isRight func(found map[string]int, isComplete bool) bool) {
 	t.Helper()
 	w := &truth{t: t, fleet: f}
-	api := w.newClient(&machine{Node: f.Nodes()[2]}, fleet.APIUser)
+	api := w.newClient(&machine{Node: f.Nodes()[2]}, localcluster.APIUser)
 	var wrong string
 	check.PollSparingly(e2e.Patience, time.Second, func() bool {
 		answer, err := w.search(api, "rule:100530")

@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/removal"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/e2e"
 )
 
@@ -55,7 +55,7 @@ func torn(path string, content []byte) string {
 
 // checkWhole fails the test for each partly written file on a node, and returns the
 // number of files checked. The node may be running.
-func checkWhole(t *testing.T, n *fleet.Node) (seen int) {
+func checkWhole(t *testing.T, n *localcluster.Node) (seen int) {
 	t.Helper()
 	for _, dir := range chaosDirs {
 		top := filepath.Join(n.Home, dir)

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 // proxy is a TCP proxy between a worker and its master that can cut or stall
@@ -51,7 +51,7 @@ func newProxyAt(t *testing.T, address string) *proxy {
 
 // route configures a worker to connect to its master through the proxy. Call it before
 // the worker starts.
-func (p *proxy) route(n *fleet.Node) error {
+func (p *proxy) route(n *localcluster.Node) error {
 	p.leadTo(fmt.Sprintf("127.0.0.1:%d", n.Port))
 	path := filepath.Join(n.Home, "etc/ossec.conf")
 	content, err := os.ReadFile(path)

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/e2e"
@@ -18,7 +18,7 @@ import (
 
 // verify stops all nodes and checks the final state: equal file trees, intact databases
 // and no leftover files.
-func verify(t *testing.T, f *fleet.Fleet) {
+func verify(t *testing.T, f *localcluster.Fleet) {
 	t.Helper()
 	for _, n := range f.Nodes() {
 		if n.PID() == 0 {
@@ -40,7 +40,7 @@ func verify(t *testing.T, f *fleet.Fleet) {
 }
 
 // checkFileStateDB runs SQLite's integrity check on a node's cluster.db.
-func checkFileStateDB(t *testing.T, n *fleet.Node) {
+func checkFileStateDB(t *testing.T, n *localcluster.Node) {
 	t.Helper()
 	path := filepath.Join(n.Home, "queue/db/cluster.db")
 	head, err := os.ReadFile(path)
@@ -73,7 +73,7 @@ func checkFileStateDB(t *testing.T, n *fleet.Node) {
 
 // leftovers lists the temporary and pid files that a clean shutdown should have
 // removed.
-func leftovers(t *testing.T, n *fleet.Node) (left []string) {
+func leftovers(t *testing.T, n *localcluster.Node) (left []string) {
 	t.Helper()
 	err := filepath.WalkDir(n.Home, func(path string, d fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -31,8 +31,8 @@ const (
 // gauge gives an input to a node or a command, and records the cost.
 type gauge struct {
 	testing.TB
-	fleet   *fleet.Fleet
-	node    *fleet.Node
+	fleet   *localcluster.Fleet
+	node    *localcluster.Node
 	program string
 	client  *http.Client
 	token   string
@@ -48,7 +48,7 @@ func newGauge(t testing.TB, workers int) *gauge {
 	self, err := os.Executable()
 	check.Must(t, err)
 	program := os.Getenv("TESTUDO_MEASURED_BINARY")
-	f, err := fleet.New(t.Context(), fleet.Options{Workers: workers, API: true, Program: program})
+	f, err := localcluster.New(t.Context(), localcluster.Options{Workers: workers, API: true, Program: program})
 	check.Must(t, err)
 	t.Cleanup(func() { f.Close() })
 	g := &gauge{TB: t, fleet: f, node: f.Master(), program: cmp.Or(program, self)}
@@ -63,9 +63,9 @@ func (g *gauge) step(pid int, work func()) {
 	if pid <= 0 || g.Failed() {
 		g.Fatal("the process has ended")
 	}
-	before, _ := fleet.UsageOf(pid)
+	before, _ := localcluster.UsageOf(pid)
 	isWithin := func() bool {
-		now, _ := fleet.UsageOf(pid) // zero once the process has ended
+		now, _ := localcluster.UsageOf(pid) // zero once the process has ended
 		g.cpu = max(g.cpu, now.CPU-before.CPU)
 		g.peak = max(g.peak, now.PeakRSS)
 		return g.cpu <= allowedCPU && g.peak <= allowedMemory
@@ -132,7 +132,7 @@ func (g *gauge) request(request, contentType, body string) (head, summary string
 	method, target, _ := strings.Cut(request, " ")
 	r, err := http.NewRequestWithContext(g.Context(), method, g.node.APIURL()+target, strings.NewReader(body))
 	check.Must(g, err)
-	r.SetBasicAuth(fleet.APIUser, g.fleet.APIPassword())
+	r.SetBasicAuth(localcluster.APIUser, g.fleet.APIPassword())
 	if g.token != "" {
 		r.Header.Set("Authorization", "Bearer "+g.token)
 	}

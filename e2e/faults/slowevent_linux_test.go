@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -29,7 +29,7 @@ correlation: {type: temporal, group-by: _agent, timespan: 1s, condition: ran and
 func TestKill_DuringASlowEvent(t *testing.T) {
 	t.Parallel()
 	const rule = `<group name="jobs,"><rule id="100900" level="5"><regex type="pcre2">%s</regex><description>Twice</description></rule></group>`
-	f := e2e.NewCluster(t, fleet.Options{})
+	f := e2e.NewCluster(t, localcluster.Options{})
 	n := f.Master()
 	e2e.Put(t, n, "etc/local_internal_options.conf", "analysisd.event_threads=1\n")
 	e2e.Put(t, n, "etc/rules/jobs.yml", unapprovedJobs)

@@ -19,7 +19,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
@@ -92,9 +92,9 @@ type soak struct {
 	round       time.Duration
 	began       time.Time
 	judge       *truth
-	fleet       *fleet.Fleet
-	survivor    *fleet.Node
-	syslogPorts map[*fleet.Node]int
+	fleet       *localcluster.Fleet
+	survivor    *localcluster.Node
+	syslogPorts map[*localcluster.Node]int
 	search      *indexertest.Server // nil if documents reads from a mock
 	documents   func() []indexertest.Document
 	revision    int // of the rules and settings
@@ -102,8 +102,8 @@ type soak struct {
 	residents   []*resident
 	samples     []soakSample
 	kills       []killWindow
-	victim      atomic.Pointer[fleet.Node] // its sources send faster
-	disturbed   atomic.Int64               // odd during a step
+	victim      atomic.Pointer[localcluster.Node] // its sources send faster
+	disturbed   atomic.Int64                      // odd during a step
 	visitors    atomic.Int64
 	calls       atomic.Int64
 	failedCalls atomic.Int64
@@ -150,7 +150,7 @@ func (s *soak) start() {
 	s.judge = planTruth(t, "elected proxied bucket")
 	s.judge.excused = []string{"alerts-lost:integration soak"} // a kill can cost one post; auditCopies counts them
 	s.fleet = s.judge.fleet
-	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*fleet.Node]int{}, map[storedAlert]int{}
+	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*localcluster.Node]int{}, map[storedAlert]int{}
 	for _, n := range s.fleet.Nodes() {
 		port := freeport.New(t)
 		s.syslogPorts[n] = port
@@ -181,7 +181,7 @@ func (s *soak) start() {
 	s.judge.startHosts()
 }
 
-func (s *soak) machineOf(n *fleet.Node) *machine {
+func (s *soak) machineOf(n *localcluster.Node) *machine {
 	return s.judge.machines[slices.Index(s.fleet.Nodes(), n)]
 }
 
@@ -205,7 +205,7 @@ func (s *soak) await(what string, holds func() bool) {
 	}
 }
 
-func (s *soak) master() *fleet.Node {
+func (s *soak) master() *localcluster.Node {
 	check.Must(s.t, s.fleet.WaitMembers(e2e.Within(s.t, soakPatience)))
 	return s.fleet.Master()
 }
@@ -239,12 +239,12 @@ func (s *soak) edit(revision string) {
 }
 
 // chooseVictim gives the survivor its role, and returns another node.
-func (s *soak) chooseVictim(survivorIsMaster, preferMaster bool) *fleet.Node {
+func (s *soak) chooseVictim(survivorIsMaster, preferMaster bool) *localcluster.Node {
 	s.setRole(survivorIsMaster)
 	if preferMaster && !survivorIsMaster {
 		return s.master()
 	}
-	others := slices.DeleteFunc(slices.Clone(s.fleet.Nodes()), func(n *fleet.Node) bool { return n == s.survivor })
+	others := slices.DeleteFunc(slices.Clone(s.fleet.Nodes()), func(n *localcluster.Node) bool { return n == s.survivor })
 	return others[s.random.IntN(len(others))]
 }
 
@@ -270,7 +270,7 @@ func (s *soak) awaitCluster() {
 
 // A killWindow is the time in which events sent to a node can be lost.
 type killWindow struct {
-	node        *fleet.Node
+	node        *localcluster.Node
 	from        time.Time // from then on, events may still be in a socket at the kill
 	dead, ready time.Time
 }
@@ -280,7 +280,7 @@ type killWindow struct {
 const socketTime = time.Second
 
 // kill kills a node during a burst of events, and starts it again.
-func (s *soak) kill(n *fleet.Node) {
+func (s *soak) kill(n *localcluster.Node) {
 	role := map[bool]string{true: "the master ", false: ""}[n == s.master()]
 	s.victim.Store(n)
 	e2e.Pause(s.t, min(s.round/4, 3*socketTime))

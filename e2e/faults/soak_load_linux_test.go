@@ -21,11 +21,11 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/analysis/input/httpinput"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/lifecycle"
@@ -36,11 +36,11 @@ import (
 // A eventSource sends numbered events to one node.
 type eventSource struct {
 	kind, name string
-	node       *fleet.Node
+	node       *localcluster.Node
 	sent       []time.Time // by number
 }
 
-func (s *soak) newSource(kind string, n *fleet.Node) *eventSource {
+func (s *soak) newSource(kind string, n *localcluster.Node) *eventSource {
 	s.sources = append(s.sources, &eventSource{kind: kind, name: fmt.Sprint(kind, len(s.sources)), node: n})
 	return s.sources[len(s.sources)-1]
 }
@@ -73,7 +73,7 @@ func (s *soak) stream(src *eventSource, write func(line string) bool) func(conte
 // startLoad starts all sources, and the operator. The residents stay connected after stop.
 func (s *soak) startLoad() (stop func()) {
 	var tasks []func(context.Context)
-	visits := map[*fleet.Node]*eventSource{}
+	visits := map[*localcluster.Node]*eventSource{}
 	for _, n := range s.fleet.Nodes() {
 		visits[n] = s.newSource("visitor", n)
 		tasks = append(tasks, s.stream(s.newSource("file", n), s.logFile(n)))
@@ -94,10 +94,10 @@ func (s *soak) startLoad() (stop func()) {
 		func(ctx context.Context) { poll.Every(ctx, 40*soakPace, s.operate) })...)
 }
 
-func (s *soak) anyNode() *fleet.Node { return s.fleet.Nodes()[rand.N(len(s.fleet.Nodes()))] }
+func (s *soak) anyNode() *localcluster.Node { return s.fleet.Nodes()[rand.N(len(s.fleet.Nodes()))] }
 
 // logFile returns a function that appends to a node's local log, and rotates it now and then.
-func (s *soak) logFile(n *fleet.Node) func(string) bool {
+func (s *soak) logFile(n *localcluster.Node) func(string) bool {
 	path, lines := filepath.Join(n.Home, "var/soak.log"), 0
 	return func(line string) bool {
 		lines++
@@ -117,11 +117,11 @@ func (s *soak) logFile(n *fleet.Node) func(string) bool {
 
 // shipper returns a function that posts a line to a node's HTTP input. It repeats no line, because
 // a node that is killed before its answer may have the line.
-func (s *soak) shipper(n *fleet.Node) func(string) bool {
-	request := senders.Request{Op: senders.OpAdd, Sender: httpinput.Sender{Name: "shipper-" + n.Name}}
-	report, err := ctl.Send(s.t.Context(), ctl.New(s.master().Home), senders.Command, request)
+func (s *soak) shipper(n *localcluster.Node) func(string) bool {
+	request := ingesttoken.Request{Op: ingesttoken.OpAdd, Sender: httpinput.Sender{Name: "shipper-" + n.Name}}
+	report, err := ctl.Send(s.t.Context(), ctl.New(s.master().Home), ingesttoken.Command, request)
 	check.Must(s.t, err)
-	api, err := fleet.NewAPIClient(client.Config{URL: n.APIURL(), CAFile: n.APICertificate()})
+	api, err := localcluster.NewAPIClient(client.Config{URL: n.APIURL(), CAFile: n.APICertificate()})
 	check.Must(s.t, err)
 	s.t.Cleanup(api.Close)
 	api.Token = report.Token
@@ -134,7 +134,7 @@ func (s *soak) shipper(n *fleet.Node) func(string) bool {
 }
 
 // device returns a function that sends syslog to a node, and reconnects after an error.
-func (s *soak) device(network string, n *fleet.Node) func(string) bool {
+func (s *soak) device(network string, n *localcluster.Node) func(string) bool {
 	var conn net.Conn
 	return func(line string) bool {
 		var err error
@@ -157,11 +157,11 @@ func (s *soak) device(network string, n *fleet.Node) func(string) bool {
 type resident struct {
 	*agentmodel.Agent
 	id     agent.ID
-	node   *fleet.Node
+	node   *localcluster.Node
 	tables []*agentmodel.Table // the files, processes, ports and packages come first
 }
 
-func (s *soak) newResident(key agent.Key, n *fleet.Node) *resident {
+func (s *soak) newResident(key agent.Key, n *localcluster.Node) *resident {
 	r := &resident{id: key.ID, node: n, tables: append([]*agentmodel.Table{agentmodel.Files(uint32(key.ID), 50)}, agentmodel.Inventory(uint32(key.ID), agentmodel.MinRows)...)}
 	var err error
 	r.Agent, err = agentmodel.NewAgent(fakeagent.Config{
@@ -202,7 +202,7 @@ func (s *soak) attempt(calls func(context.Context) error) bool {
 }
 
 // call sends requests of the form "METHOD TARGET" to a node. It returns the last answer.
-func (s *soak) call(ctx context.Context, n *fleet.Node, requests ...string) (answer []byte, err error) {
+func (s *soak) call(ctx context.Context, n *localcluster.Node, requests ...string) (answer []byte, err error) {
 	for _, request := range requests {
 		method, target, _ := strings.Cut(request, " ")
 		if answer, err = s.machineOf(n).admin.Do(ctx, method, target, "", nil); err != nil || !succeeded.Match(answer) {
@@ -274,7 +274,7 @@ func (s *soak) operate() {
 		}
 		if csrf := e2e.CSRFField.FindSubmatch(read(browser.Get(n.APIURL() + "/page/signin"))); csrf != nil {
 			read(browser.PostForm(n.APIURL()+"/page/signin", url.Values{
-				"csrf": {string(csrf[1])}, "name": {fleet.APIUser}, "password": {s.fleet.APIPassword()}, "next": {"/page/nodes"},
+				"csrf": {string(csrf[1])}, "name": {localcluster.APIUser}, "password": {s.fleet.APIPassword()}, "next": {"/page/nodes"},
 			}))
 		}
 		for _, path := range []string{"alerts", "agents", "agents/" + id, "groups", "rules", "sources", "vulnerabilities", "fleet", "report"} {

@@ -24,7 +24,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/testkit/check"
@@ -56,7 +56,7 @@ type truthBucket struct {
 }
 
 // addBucket starts the store that the shape names, if any, and puts it into the first master's settings.
-func (w *truth) addBucket(n *fleet.Node) {
+func (w *truth) addBucket(n *localcluster.Node) {
 	switch {
 	case strings.Contains(w.shape, "seaweedfs"):
 		var prefixes []string
@@ -82,13 +82,13 @@ func (w *truth) addBucket(n *fleet.Node) {
 	e2e.Put(w.t, n, "etc/rules/flood.xml", floodRule)
 }
 
-func setBucket(t *testing.T, n *fleet.Node, store objectstore.Config, interval string) {
+func setBucket(t *testing.T, n *localcluster.Node, store objectstore.Config, interval string) {
 	copyKeys(t, n, store.CredentialsFile)
 	section := fmt.Sprintf("\nbucket: {url: %q, endpoint: %q, credentials_file: %s, interval: %s}\n", store.URL, store.Endpoint, keysPath, interval)
 	e2e.Put(t, n, layout.Settings, e2e.ReadFile(n, layout.Settings)+section)
 }
 
-func copyKeys(t *testing.T, n *fleet.Node, from string) {
+func copyKeys(t *testing.T, n *localcluster.Node, from string) {
 	keys, err := os.ReadFile(from)
 	check.Must(t, err)
 	e2e.Put(t, n, keysPath, string(keys))
@@ -256,7 +256,7 @@ func zcatNumbers(t *testing.T, store objectstore.Store, prefix string) (numbers 
 }
 
 // numbersAt returns the sorted numbers in a node's files.
-func numbersAt(n *fleet.Node) (numbers []int) {
+func numbersAt(n *localcluster.Node) (numbers []int) {
 	dir := alertindex.Dir{Home: n.Home}
 	listing, _ := dir.List()
 	var r alertindex.Reader

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -37,7 +37,7 @@ func (c *truthCollector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // addCollector starts the collector, and names it in the first master's settings.
-func (w *truth) addCollector(n *fleet.Node) {
+func (w *truth) addCollector(n *localcluster.Node) {
 	server := httptest.NewServer(&w.collector)
 	w.t.Cleanup(server.Close)
 	section := "<integration><name>splunk</name><hook_url>" + server.URL + "</hook_url><api_key>token</api_key><rule_id>100530</rule_id></integration>"

@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/check"
@@ -91,7 +91,7 @@ func newTruthHost(w *truth, nth int) *truthHost {
 	enrolment, err := simulate.NewEnrolment(o)
 	check.Must(w.t, err)
 	enrolment.Run(w.t.Context())
-	check.Must(w.t, enrolment.CheckHomes(w.t.Context(), fleet.Homes(w.fleet.Nodes()), e2e.Patience))
+	check.Must(w.t, enrolment.CheckHomes(w.t.Context(), localcluster.Homes(w.fleet.Nodes()), e2e.Patience))
 	c := fakeagent.Config{
 		Key: enrolment.Keys()[0], Version: truthAgentVersion, Watcher: h, Dialer: &net.Dialer{Control: h.checkRoute},
 		NotifyTime: 20 * time.Second / agentSpeed, RetryInterval: time.Duration(h.retrySeconds) * time.Second / agentSpeed, LeaveTime: e2e.Patience,

@@ -14,7 +14,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/installation/config"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
@@ -32,7 +32,7 @@ const (
 // truth is a cluster with its agents, and the model of what has happened to them.
 type truth struct {
 	t         *testing.T
-	fleet     *fleet.Fleet
+	fleet     *localcluster.Fleet
 	shape     string
 	isElected bool
 	isProxied bool
@@ -58,7 +58,7 @@ type truth struct {
 
 // machine is a node and its state in the model.
 type machine struct {
-	*fleet.Node
+	*localcluster.Node
 	address      *proxy // leads to the node's cluster port, as a DNS name does; nil unless proxied
 	admin, clerk *client.Client
 
@@ -90,7 +90,7 @@ func newTruth(t *testing.T, shape string) *truth {
 // planTruth makes the homes of a cluster.
 func planTruth(t *testing.T, shape string) *truth {
 	w := &truth{t: t, shape: shape, since: "24h", isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
-	o := fleet.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
+	o := localcluster.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
 	o.Ruleset = truthRuleset
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
@@ -120,7 +120,7 @@ func (w *truth) startHosts() {
 }
 
 // addMachine returns the address of the node's proxy, if it gets one.
-func (w *truth) addMachine(n *fleet.Node) (address string) {
+func (w *truth) addMachine(n *localcluster.Node) (address string) {
 	m := &machine{Node: n}
 	w.machines = append(w.machines, m)
 	if w.isProxied {
@@ -132,7 +132,7 @@ func (w *truth) addMachine(n *fleet.Node) (address string) {
 }
 
 // prepare gives the first master the cluster's rules and settings.
-func (w *truth) prepare(n *fleet.Node) error {
+func (w *truth) prepare(n *localcluster.Node) error {
 	w.addCollector(n)
 	w.addBucket(n)
 	e2e.Put(w.t, n, saleRulePath, saleRule(0))
@@ -162,7 +162,7 @@ func saleRule(version int) string {
 
 // trust makes the clients for the certificate that the node has now.
 func (w *truth) trust(m *machine) {
-	m.admin = w.newClient(m, fleet.APIUser)
+	m.admin = w.newClient(m, localcluster.APIUser)
 	m.clerk = w.newClient(m, shopUser)
 }
 

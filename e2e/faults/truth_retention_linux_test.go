@@ -13,7 +13,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -31,7 +31,7 @@ func (w *truth) retentionSteps() []truthStep {
 func (w *truth) hasRolledBack() bool { return slices.Contains(w.story, "roll-back-retention") }
 
 // withRetention returns a node's testudo.yaml with one setting of the section "retention" changed.
-func withRetention(n *fleet.Node, name, value string) string {
+func withRetention(n *localcluster.Node, name, value string) string {
 	return regexp.MustCompile(`#?`+name+`: .*`).ReplaceAllString(e2e.ReadFile(n, layout.Settings), name+": "+value)
 }
 
@@ -71,7 +71,7 @@ func (w *truth) rollBackRetention() {
 // An operator mistypes a longer retention. The shorter one returns with the last good settings, and waits.
 func TestRetention_WaitsWithTheLastGoodSettings(t *testing.T) {
 	t.Parallel()
-	for name, options := range map[string]fleet.Options{"alone": {}, "shared": {Workers: 1, Join: true}} {
+	for name, options := range map[string]localcluster.Options{"alone": {}, "shared": {Workers: 1, Join: true}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			f := e2e.StartCluster(t, options)
@@ -96,7 +96,7 @@ func TestRetention_WaitsWithTheLastGoodSettings(t *testing.T) {
 }
 
 // addOldDay gives a node one alert on a past day, and returns the file's path in the home.
-func addOldDay(t testing.TB, n *fleet.Node, age int, text string) string {
+func addOldDay(t testing.TB, n *localcluster.Node, age int, text string) string {
 	at := time.Now().AddDate(0, 0, -age)
 	path := alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at), Number: 900}) // the node may have run yesterday
 	alert := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":3,"description":"Earlier","id":"100531"},"agent":{"id":"000","name":%q},"id":"%d.0","full_log":%q}`+"\n",
@@ -106,7 +106,7 @@ func addOldDay(t testing.TB, n *fleet.Node, age int, text string) string {
 }
 
 // hasDayFile reports whether a node has a dated file, compressed or not.
-func hasDayFile(n *fleet.Node, path string) bool {
+func hasDayFile(n *localcluster.Node, path string) bool {
 	return slices.ContainsFunc([]string{"", ".gz"}, func(suffix string) bool {
 		_, err := os.Stat(filepath.Join(n.Home, path+suffix))
 		return err == nil

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/ops/ctl"
@@ -119,7 +119,7 @@ func checkPermissions(t *testing.T, v victim) {
 		"api.authentication.check_user_master", "api.authentication.check_token", "wazuh.rbac.preprocessor.get_permissions",
 		"wazuh.security.wrapper_revoke_tokens", "testudo.survey.vitals", "testudo.future.function",
 	} {
-		if answer, code := v.w.call(function, "{}", asUser(v.admin.Token)); code != fault.NotForWorkers {
+		if answer, code := v.w.call(function, "{}", asUser(v.admin.Token)); code != errcode.NotForWorkers {
 			t.Errorf("%s: %s", function, answer)
 		}
 	}
@@ -142,18 +142,18 @@ func checkNodes(t *testing.T, v victim) {
 		"t_forget": "worker1", "t_restart": `{"restart": "master-node"}`, "t_identity": `{"op": "invite", "role": "eligible"}`,
 		"t_balance": `{"node": "master-node", "drained": true}`,
 	} {
-		if _, err := v.w.Request(t.Context(), command, []byte(payload)); !fault.Has(err, fault.NotForWorkers) {
+		if _, err := v.w.Request(t.Context(), command, []byte(payload)); !errcode.Has(err, errcode.NotForWorkers) {
 			t.Errorf("%s: %v", command, err)
 		}
 	}
-	if _, code := v.w.call("testudo.survey.cluster", "{}"); code != fault.NotForWorkers {
+	if _, code := v.w.call("testudo.survey.cluster", "{}"); code != errcode.NotForWorkers {
 		t.Errorf("the survey without a token: %d", code)
 	}
 	v.admin.Must("POST", "/security/users", `{"username": "nobody", "password": "No-rights-1"}`)
 	_, nobody := v.w.logIn("nobody", "No-rights-1")
 	answer, _ := v.w.call("testudo.survey.cluster", "{}", asUser(nobody))
 	wantIn(t, answer, "vitals")
-	if _, code := v.w.call("testudo.survey.log", `{"node_id": "master-node"}`, asUser(nobody)); code != fault.PermissionDenied {
+	if _, code := v.w.call("testudo.survey.log", `{"node_id": "master-node"}`, asUser(nobody)); code != errcode.PermissionDenied {
 		t.Errorf("the log without a permission: %d", code)
 	}
 }
@@ -195,7 +195,7 @@ func checkResponses(t *testing.T, v victim) {
 	}
 	wantIn(t, v.w.requests(), "192.0.2.9") // agent 001 is said to be here
 	for _, other := range [][]any{{`"002"`, "block0", `"-x"`}, {`"001", "002"`, "block0", `"-x"`}, {`"001"`, "restart-wazuh0", `"-x"`}, {`"001"`, "block0", `"-y"`}} {
-		if _, code := v.w.call("wazuh.active_response.run_command", fmt.Sprintf(command, other...), distributed); code != fault.NotForWorkers {
+		if _, code := v.w.call("wazuh.active_response.run_command", fmt.Sprintf(command, other...), distributed); code != errcode.NotForWorkers {
 			t.Errorf("%q: error %d", other, code)
 		}
 	}
@@ -253,7 +253,7 @@ func checkUsers(t *testing.T, v victim) {
 func checkPasswords(t *testing.T, v victim) {
 	w, guesses := joinFake(t, v.Cluster, "guesser"), 0
 	for ; guesses < 100; guesses++ { // each from another invented address
-		if _, code := w.call("testudo.auth.check_password", fmt.Sprintf(`{"user": "reader", "password": "x", "client": "198.51.100.%d"}`, guesses)); code == fault.LoginsBlocked {
+		if _, code := w.call("testudo.auth.check_password", fmt.Sprintf(`{"user": "reader", "password": "x", "client": "198.51.100.%d"}`, guesses)); code == errcode.LoginsBlocked {
 			break
 		}
 	}
@@ -279,7 +279,7 @@ func checkTokens(t *testing.T, v victim) {
 	renewed := v.w.redeem("reader", receipt, asUser(token))
 	works := func(token string) bool {
 		_, code := v.w.call("wazuh.agent.get_agents", "{}", asUser(token))
-		if code != 0 && code != fault.TokenRefused {
+		if code != 0 && code != errcode.TokenRefused {
 			t.Errorf("error %d", code)
 		}
 		return code == 0
@@ -356,7 +356,7 @@ func TestJoinedWorker(t *testing.T) {
 	_, forgetErr := local.Forget(t.Context(), "worker2")
 	_, passwordErr := local.CallSecurity(t.Context(), "update_user", map[string]any{"user_id": []string{"1"}, "password": "Taken-over-1"})
 	for _, err := range []error{forgetErr, passwordErr, local.CreateGroup(t.Context(), "mine")} {
-		if !fault.Has(err, fault.NotForWorkers) || !strings.Contains(err.Error(), "run it on the master, master-node") {
+		if !errcode.Has(err, errcode.NotForWorkers) || !strings.Contains(err.Error(), "run it on the master, master-node") {
 			t.Errorf("got %v", err)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
@@ -84,7 +84,7 @@ func (w *fakeWorker) requests() string {
 }
 
 // call sends an API request with the given further members, and returns the answer and its error.
-func (w *fakeWorker) call(function, args string, members ...string) (answer string, code fault.Code) {
+func (w *fakeWorker) call(function, args string, members ...string) (answer string, code errcode.Code) {
 	w.t.Helper()
 	dot := strings.LastIndexByte(function, '.')
 	callable, _ := dapi.Callable(function[:dot], function[dot+1:]).MarshalJSON()

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/sample"
@@ -81,7 +81,7 @@ func checkOperations(t *testing.T, joined bool) {
 				target, body := sampleRequest(op, worker.Home, without...)
 				a, o := sendOperation(nobody, op, target, body)
 				isEmpty := a.Status == http.StatusOK && o.Data.Total != nil && *o.Data.Total == 0
-				if !isEmpty && o.Error != int(fault.PermissionDenied) {
+				if !isEmpty && o.Error != int(errcode.PermissionDenied) {
 					t.Errorf("%s %s: %d %.300s", op.Method, target, a.Status, a.Body)
 				}
 			}

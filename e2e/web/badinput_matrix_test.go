@@ -6,31 +6,31 @@ import (
 	"testing"
 
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
 )
 
 // excused maps operations to the error that they may return even for a valid request.
-var excused = map[string]fault.Code{
-	"triageAlerts": fault.InvalidAct,
-	"acceptSource": fault.UnknownSource, "revokeAcceptance": fault.UnknownAcceptance,
-	"addSilence": fault.InvalidSilence, "setSilenceExpiry": fault.UnknownSilence, "removeSilence": fault.UnknownSilence,
-	"putFileText": fault.FileChanged, "deleteFileText": fault.FileChanged,
-	"listUpdates": fault.NoScanner, "listCVEs": fault.NoScanner, "listExposure": fault.NoScanner, "listFindings": fault.NoScanner,
-	"clearSyscheck": fault.AgentVersion, "clearAllSyscheck": fault.AgentVersion, // these work only for agents older than 3.12
-	"getNodeRemotedStats": fault.StatsAbsent, "getManagerRemotedStats": fault.StatsAbsent, // a node has no statistics in its first seconds
-	"getNodeAnalysisdStats": fault.StatsAbsent, "getManagerAnalysisdStats": fault.StatsAbsent,
+var excused = map[string]errcode.Code{
+	"triageAlerts": errcode.InvalidAct,
+	"acceptSource": errcode.UnknownSource, "revokeAcceptance": errcode.UnknownAcceptance,
+	"addSilence": errcode.InvalidSilence, "setSilenceExpiry": errcode.UnknownSilence, "removeSilence": errcode.UnknownSilence,
+	"putFileText": errcode.FileChanged, "deleteFileText": errcode.FileChanged,
+	"listUpdates": errcode.NoScanner, "listCVEs": errcode.NoScanner, "listExposure": errcode.NoScanner, "listFindings": errcode.NoScanner,
+	"clearSyscheck": errcode.AgentVersion, "clearAllSyscheck": errcode.AgentVersion, // these work only for agents older than 3.12
+	"getNodeRemotedStats": errcode.StatsAbsent, "getManagerRemotedStats": errcode.StatsAbsent, // a node has no statistics in its first seconds
+	"getNodeAnalysisdStats": errcode.StatsAbsent, "getManagerAnalysisdStats": errcode.StatsAbsent,
 	// These need a policy or a table that a 4.7.5 node lacks.
-	"checkUninstall": fault.PermissionDenied, "listAccounts": fault.DatabaseRead, "listAccountGroups": fault.DatabaseRead,
-	"listServices": fault.DatabaseRead, "listBrowserExtensions": fault.DatabaseRead,
+	"checkUninstall": errcode.PermissionDenied, "listAccounts": errcode.DatabaseRead, "listAccountGroups": errcode.DatabaseRead,
+	"listServices": errcode.DatabaseRead, "listBrowserExtensions": errcode.DatabaseRead,
 }
 
 func (s *apiSession) checkValid(r apiRequest) {
 	s.t.Helper()
 	code, ok := excused[r.op.ID]
 	if r.op.Tag == "Vulnerability" {
-		code, ok = fault.NoScanner, true
+		code, ok = errcode.NoScanner, true
 	}
 	if a := s.do(r); len(a.codes()) > 0 && (!ok || !slices.Equal(a.codes(), []int{int(code)})) {
 		s.fail(r, a, "a valid request failed")
@@ -50,7 +50,7 @@ func TestBadInput_EveryFlaw(t *testing.T) {
 					continue
 				}
 				a := s.doBad(v.apiRequest)
-				if a.Error == int(fault.TooManyEvents) { // rate-limited: retry at another node, which has its own limit
+				if a.Error == int(errcode.TooManyEvents) { // rate-limited: retry at another node, which has its own limit
 					a = s.logIn(s.Nodes[2], s.user, s.password).doBad(v.apiRequest)
 				}
 				if v.refused && a.Status != http.StatusBadRequest && a.Status != http.StatusNotAcceptable {
@@ -95,7 +95,7 @@ func TestBadInput_NodeGone(t *testing.T) {
 		for _, op := range long.Sample(operations(), 3) {
 			for _, node := range []string{"nosuch", gone.Name} {
 				if r, named := onNode(s.valid(op), node, ""); named {
-					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(fault.NodeAbsent)) && op.ID != "getClusterHealth" { // getClusterHealth treats the node as a filter and reports no error
+					if a := s.doBad(r); a.Data.Affected > 0 || !slices.Contains(a.codes(), int(errcode.NodeAbsent)) && op.ID != "getClusterHealth" { // getClusterHealth treats the node as a filter and reports no error
 						s.fail(r, a, "the answer doesn't say that the node is unknown")
 					}
 				}
@@ -118,7 +118,7 @@ func TestBadInput_MasterGone(t *testing.T) {
 	w.Wait("the worker misses the master", func() bool { return s.send(s.valid(contract.Find(http.MethodGet, "/"))).Status != http.StatusOK })
 	for _, op := range long.Sample(operations(), 3) {
 		r := s.valid(op)
-		if a := s.send(r); a.Error != int(fault.NotConnected) {
+		if a := s.send(r); a.Error != int(errcode.NotConnected) {
 			s.fail(r, a, "the answer doesn't say that the master is gone")
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/apitest"
 )
@@ -149,7 +149,7 @@ func (s *apiSession) checkDenied(r apiRequest) {
 	if r.op.ID == "getAgentSummary" || r.op.ID == "countAgents" || r.op.ID == "getAgentOverview" { // these return counts, which must all be zero
 		empty = a.Status == http.StatusOK && !strings.ContainsAny(string(a.Body), "123456789")
 	}
-	if a.Status != http.StatusForbidden && !empty && (r.op.Tag != "Vulnerability" || a.Error != int(fault.NoScanner)) {
+	if a.Status != http.StatusForbidden && !empty && (r.op.Tag != "Vulnerability" || a.Error != int(errcode.NoScanner)) {
 		s.fail(r, a, "not denied")
 	}
 	for _, name := range privateNames {

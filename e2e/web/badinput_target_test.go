@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
@@ -233,7 +233,7 @@ func (s *apiSession) send(r apiRequest) apiAnswer {
 	if err := checkContract(sent, a.Answer); err != nil {
 		s.fail(r, a, "the contract forbids the answer: "+clip(err.Error()))
 	}
-	if slices.Contains(a.codes(), int(fault.Unspecified)) {
+	if slices.Contains(a.codes(), int(errcode.Unspecified)) {
 		s.fail(r, a, "the error has no number of its own")
 	}
 	root := filepath.Dir(s.node.Home)

@@ -11,7 +11,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/oidctest"
@@ -19,14 +19,14 @@ import (
 
 // team is three master-eligible processes with single sign-on, and an agent on a standby.
 type team struct {
-	*fleet.Fleet
+	*localcluster.Fleet
 	front *signOnFront
 	web   sender
 }
 
 func startTeam(t *testing.T) *team {
 	front := startSignOnFront(t, oidctest.Accounts{"analyst-1": {"soc"}, "analyst-2": {"soc"}})
-	f := e2e.StartWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true, API: true, BeforeJoin: func(n *fleet.Node) error {
+	f := e2e.StartWithRules(t, localcluster.Options{Workers: 2, Masters: 3, Join: true, API: true, BeforeJoin: func(n *localcluster.Node) error {
 		e2e.Put(t, n, layout.Keys, keyOf(1).Line()+"\n")
 		e2e.Put(t, n, "etc/rules/shop.xml", strings.ReplaceAll(shopRules, `"1001`, `"1009`))
 		e2e.Put(t, n, signOnSecretFile, oidctest.ClientSecret+"\n")

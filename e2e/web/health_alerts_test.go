@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/installation/config"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/freeport"
@@ -82,7 +82,7 @@ func (c *chat) expect(t *testing.T, want ...string) {
 func TestHealthAlerts_JoinedCluster(t *testing.T) {
 	t.Parallel()
 	chat := startChat(t)
-	f := e2e.StartWithRules(t, fleet.Options{Workers: 2, Masters: 3, Join: true})
+	f := e2e.StartWithRules(t, localcluster.Options{Workers: 2, Masters: 3, Join: true})
 	check.Must(t, f.WaitMembers(e2e.Within(t, e2e.Patience)))
 	master := e2e.ElectedMaster(t, f)
 	worker := f.Workers()[0]
@@ -106,9 +106,9 @@ func TestHealthAlerts_JoinedCluster(t *testing.T) {
 func TestHealthAlerts_FixedMaster(t *testing.T) {
 	t.Parallel()
 	chat := startChat(t)
-	f := e2e.StartCluster(t, fleet.Options{
+	f := e2e.StartCluster(t, localcluster.Options{
 		Workers: 3,
-		Prepare: func(n *fleet.Node) error { return e2e.AddSection(n, webhookSection(chat.url)) },
+		Prepare: func(n *localcluster.Node) error { return e2e.AddSection(n, webhookSection(chat.url)) },
 	})
 	stopped, frozen := f.Workers()[0], f.Workers()[1]
 
@@ -131,7 +131,7 @@ func TestWebhook_FailedLoginFromLogger(t *testing.T) {
 	t.Parallel()
 	chat := startChat(t)
 	port := freeport.New(t)
-	e2e.StartWithRules(t, fleet.Options{Prepare: func(n *fleet.Node) error {
+	e2e.StartWithRules(t, localcluster.Options{Prepare: func(n *localcluster.Node) error {
 		return e2e.AddSection(n, webhookSection(chat.url)+e2e.SyslogSection("tcp", port))
 	}})
 	const line = "Failed password for root from 192.0.2.7 port 4242 ssh2"

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
@@ -154,11 +154,11 @@ func measure(b *testing.B, n nodeProcess, pages int, path func(page int) string)
 	lifecycle.Sleep(b.Context(), updateInterval) // wait until every page has connected
 	updates.Store(0)
 	failures.Store(0)
-	before, err := fleet.UsageOf(n.PID)
+	before, err := localcluster.UsageOf(n.PID)
 	check.Must(b, err)
 	start := time.Now()
 	lifecycle.Sleep(b.Context(), measureFor)
-	after, err := fleet.UsageOf(n.PID)
+	after, err := localcluster.UsageOf(n.PID)
 	check.Must(b, err)
 	elapsed := time.Since(start) // longer than measureFor on a busy machine
 	b.ReportMetric(0, "ns/op")
@@ -180,14 +180,14 @@ func BenchmarkAgents(b *testing.B) {
 	for _, path := range []string{"", "?page=2500", "?q=desk-4711", "?q=10.0.7.", "?q=dsek-4711", "?sort=-name", "?sort=seen", "?node=w7&state=active", "/4711"} {
 		b.Run("agents"+path, func(b *testing.B) {
 			admin.get("/page/agents") // warm-up: loads the lists that the filter form shows
-			before, err := fleet.UsageOf(os.Getpid())
+			before, err := localcluster.UsageOf(os.Getpid())
 			check.Must(b, err)
 			for b.Loop() {
 				if page := admin.get("/page/agents" + path); page.status != http.StatusOK {
 					b.Fatal(page.text())
 				}
 			}
-			after, err := fleet.UsageOf(os.Getpid())
+			after, err := localcluster.UsageOf(os.Getpid())
 			check.Must(b, err)
 			b.ReportMetric(float64(after.CPU-before.CPU)/1e6/float64(b.N), "cpu-ms/op")
 		})

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/page"
+	"testudo/internal/api/webui"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/long"
 )
@@ -21,9 +21,9 @@ func TestPage_OnARealClusterWithTheKey(t *testing.T) {
 }
 
 func checkRealCluster(t *testing.T, o apitest.Options) {
-	before := page.SharedFor
-	page.SharedFor = time.Millisecond
-	t.Cleanup(func() { page.SharedFor = before })
+	before := webui.SharedFor
+	webui.SharedFor = time.Millisecond
+	t.Cleanup(func() { webui.SharedFor = before })
 	c := apitest.Start(t, o)
 	master, worker, other := c.Master(), c.Nodes[1], c.Nodes[2]
 	v := newVisitor(t, worker.URL, worker.Client().HTTP)

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/functions/editapi"
-	"testudo/internal/feature/history"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
@@ -54,7 +54,7 @@ func (v *siteUser) openFile(path string) view { return v.get("/page/rules/file?p
 // historyOf returns the text of "testudo config history".
 func historyOf(t *testing.T, master *apitest.Node) string {
 	t.Helper()
-	report, err := ctl.New(master.Home).History(t.Context(), history.Request{Op: history.OpList})
+	report, err := ctl.New(master.Home).History(t.Context(), confighistory.Request{Op: confighistory.OpList})
 	check.Must(t, err)
 	return strings.Join(strings.Fields(ctl.HistoryText(report, 500)), " ")
 }

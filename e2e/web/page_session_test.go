@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/api/page"
-	"testudo/internal/installation/fault"
+	"testudo/internal/api/webui"
+	"testudo/internal/installation/errcode"
 )
 
 func TestWants(t *testing.T) {
@@ -32,7 +32,7 @@ func TestWants(t *testing.T) {
 	} {
 		r := httptest.NewRequest(tt.method, tt.path, nil)
 		r.Header = http.Header{"Accept": {tt.accept}, "Authorization": {tt.authorization}}
-		if got := page.Wants(r); got != tt.want {
+		if got := webui.Wants(r); got != tt.want {
 			t.Errorf("%+v: got %v", tt, got)
 		}
 	}
@@ -58,8 +58,8 @@ func TestLogIn_ExplainsFailures(t *testing.T) {
 		text   string
 	}{
 		{nil, 401, "That name and password don’t match."},
-		{fault.New(fault.LoginsBlocked, nil), 403, "too many wrong passwords"},
-		{fault.New(fault.NotConnected, nil), 503, "mgr-02 can’t reach the master"},
+		{errcode.New(errcode.LoginsBlocked, nil), 403, "too many wrong passwords"},
+		{errcode.New(errcode.NotConnected, nil), 503, "mgr-02 can’t reach the master"},
 		{errors.New("disk on fire"), 503, "can’t be checked at present"},
 	} {
 		w := newWorld()
@@ -170,7 +170,7 @@ func TestSession_WithoutTheMaster(t *testing.T) {
 	loseMaster(w)
 	v := w.loggedIn(t)
 	csrf := v.get("/").csrf()
-	w.change(func() { w.authErr = fault.New(fault.NotConnected, nil) })
+	w.change(func() { w.authErr = errcode.New(errcode.NotConnected, nil) })
 	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-02"} {
 		v.get(view).expect(200, "mgr-02 can’t reach the master.")
 	}

@@ -12,17 +12,17 @@ import (
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cli"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/status"
 )
 
 func loseMaster(w *world) {
-	w.cluster.NoMaster = &survey.Outage{Address: "192.0.2.1:1516", Since: hourAgo(), Reason: "the connection is refused"}
-	w.cluster.Nodes[0] = survey.Node{Name: "mgr-01", Master: true, State: why.Unknown}
-	w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", State: why.Unknown}
+	w.cluster.NoMaster = &clusterview.Outage{Address: "192.0.2.1:1516", Since: hourAgo(), Reason: "the connection is refused"}
+	w.cluster.Nodes[0] = clusterview.Node{Name: "mgr-01", Master: true, State: health.Unknown}
+	w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", State: health.Unknown}
 }
 
 // elect makes mgr-01 the elected master. The members named in silent are reported as
@@ -32,20 +32,20 @@ func elect(w *world, silent ...string) {
 	for _, name := range []string{"mgr-01", "mgr-02", "mgr-03", "site-b", "site-c"} {
 		s.Members = append(s.Members, replica.Member{Name: name, Address: "192.0.2.9:1516", Voter: true, Reachable: !slices.Contains(silent, name)})
 	}
-	w.cluster.Nodes[0].Vitals.Election = why.DescribeElection(s)
+	w.cluster.Nodes[0].Vitals.Election = health.DescribeElection(s)
 }
 
 func loseWorker(w *world) {
-	w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", Address: "192.0.2.3", State: why.Gone, Since: hourAgo()}
+	w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", Address: "192.0.2.3", State: health.Gone, Since: hourAgo()}
 }
 
 // lagBehind marks all of mgr-03's files as out of date since the given time.
 func lagBehind(w *world, since time.Time) {
 	n := &w.cluster.Nodes[2]
 	n.InStep, n.BehindSince, n.FilesBehind = false, since, len(w.files.List)
-	n.Findings = []why.Finding{why.Declared(why.FilesBehind, why.Finding{Text: "Its files differ.", Since: &since})}
+	n.Findings = []health.Finding{health.Declared(health.FilesBehind, health.Finding{Text: "Its files differ.", Since: &since})}
 	for i := range w.files.List {
-		w.files.List[i].Behind = []survey.Lag{{Node: n.Name, Since: since}}
+		w.files.List[i].Behind = []clusterview.Lag{{Node: n.Name, Since: since}}
 	}
 }
 
@@ -55,7 +55,7 @@ func breakFile(w *world, i int, line, reason string) {
 	held := status.Condition{Name: "broken-file-held:" + f.Path, Detail: "a broken file is held back: " + f.Path + ", line 41: " + reason}
 	master := w.cluster.Nodes[0].Vitals
 	master.Conditions = append(master.Conditions, held)
-	f.Fault, f.Excerpt = survey.HeldFile(held), []survey.Line{{Number: 40, Text: "<rule>"}, {Number: 41, Text: line}}
+	f.Fault, f.Excerpt = clusterview.HeldFile(held), []clusterview.Line{{Number: 40, Text: "<rule>"}, {Number: 41, Text: line}}
 }
 
 // addDestinations gives the master two working destinations, and mgr-03 one that fails.
@@ -109,7 +109,7 @@ var clusterStates = []struct {
 		breakFile(w, 1, "<descr>", "Invalid option")
 		breakFile(w, 2, "<localfile>", "Element not closed")
 		master := w.cluster.Nodes[0].Vitals
-		master.Ruleset.Fault = &survey.Fault{Path: "etc/rules/local.xml", Line: 41}
+		master.Ruleset.Fault = &clusterview.Fault{Path: "etc/rules/local.xml", Line: 41}
 		master.Conditions = append(master.Conditions, status.Condition{Name: "ruleset-broken", CoveredBy: []string{master.Conditions[0].Name}})
 	}, map[string][]string{
 		"/":            {"Two things need attention.", "local.xml has an error in line 41", "Correct etc/rules/local.xml on mgr-01."},
@@ -117,7 +117,7 @@ var clusterStates = []struct {
 		"/page/groups": {"agent.conf of group web has an error in line 41.", "Element not closed"},
 	}},
 	{"no ruleset", func(w *world) {
-		w.cluster.Nodes[2].Vitals.Ruleset = &survey.Ruleset{Fault: &survey.Fault{Path: "ruleset/rules/a.xml", Reason: "can't be read"}}
+		w.cluster.Nodes[2].Vitals.Ruleset = &clusterview.Ruleset{Fault: &clusterview.Fault{Path: "ruleset/rules/a.xml", Reason: "can't be read"}}
 		w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Name: "ruleset-broken", Severity: status.Critical}}
 	}, map[string][]string{
 		"/":           {"The cluster works only in part.", "a.xml has an error", "no events are analysed", "Correct ruleset/rules/a.xml on mgr-03."},
@@ -163,8 +163,8 @@ var clusterStates = []struct {
 		"/page/rules":        {"the same on all connected nodes", "Behind on mgr-03 That node is down."},
 	}},
 	{"peers are refused", func(w *world) {
-		w.cluster.Nodes[2] = survey.Node{Name: "mgr-03", State: why.Refused, Since: hourAgo(), Findings: []why.Finding{{Text: "Wrong cluster."}}}
-		w.cluster.Strangers = []why.Finding{{Severity: why.Warning, Kind: why.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
+		w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", State: health.Refused, Since: hourAgo(), Findings: []health.Finding{{Text: "Wrong cluster."}}}
+		w.cluster.Strangers = []health.Finding{{Severity: health.Warning, Kind: health.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
 	}, map[string][]string{
 		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can't join the cluster It has a different cluster key. Set the key."},
 		"/page/nodes/mgr-03": {"mgr-03 is refused by the master."},
@@ -186,9 +186,9 @@ var clusterStates = []struct {
 	}},
 	{"no majority", func(w *world) {
 		loseMaster(w)
-		w.cluster.Nodes[1].Vitals.Election = why.DescribeElection(&replica.Status{Name: "mgr-02", Members: []replica.Member{{Voter: true}, {Voter: true}, {Voter: true}}})
+		w.cluster.Nodes[1].Vitals.Election = health.DescribeElection(&replica.Status{Name: "mgr-02", Members: []replica.Member{{Voter: true}, {Voter: true}, {Voter: true}}})
 	}, map[string][]string{
-		"/": {"mgr-02 doesn't reach a majority of the 3 voters", why.StillWorks, "!no other node takes its place"},
+		"/": {"mgr-02 doesn't reach a majority of the 3 voters", health.StillWorks, "!no other node takes its place"},
 	}},
 	{"a plain worker has lost an elected master", func(w *world) { loseMaster(w); w.cluster.Nodes[1].Vitals.Eligible = []string{"mgr-01", "mgr-03"} }, map[string][]string{
 		"/": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},
@@ -243,7 +243,7 @@ func TestViews_EscapeHostileTexts(t *testing.T) {
 	lagBehind(w, hourAgo())
 	breakFile(w, 1, hostile, hostile)
 	w.files.List[0].Behind[0].Reason = hostile
-	w.cluster.Nodes[1] = survey.Node{Name: hostile, Address: hostile, State: why.Refused, Findings: []why.Finding{{Text: hostile}}}
+	w.cluster.Nodes[1] = clusterview.Node{Name: hostile, Address: hostile, State: health.Refused, Findings: []health.Finding{{Text: hostile}}}
 	w.cluster.Nodes[2].Vitals.Version = hostile
 	w.cluster.Nodes[2].Vitals.Destinations = forward.Statuses{{Name: hostile, LastError: hostile, Fallbacks: map[string]uint64{hostile: 1}}}
 	w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Detail: hostile, Remedy: "run 'testudo <img src=x>'"}}

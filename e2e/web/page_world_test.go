@@ -24,11 +24,11 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
-	"testudo/internal/api/page"
-	"testudo/internal/api/page/survey"
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/api/webui"
+	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/diskreserve"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/e2e"
 )
 
@@ -46,8 +46,8 @@ type world struct {
 	tokens      map[string]time.Time // valid tokens, with their expiry
 	issued      int
 	authErr     error // returned for every password and token
-	cluster     survey.Cluster
-	files       survey.Files
+	cluster     clusterview.Cluster
+	files       clusterview.Files
 	log         []string
 	groups      []string
 	alerts      *alertapi.Cluster
@@ -60,25 +60,25 @@ const worldPassword = "correct horse"
 func newWorld() *world {
 	w := &world{lifetime: time.Hour, tokens: map[string]time.Time{}, calls: map[string]int{}, groups: []string{"default", "web"}}
 	for i, name := range []string{"mgr-01", "mgr-02", "mgr-03"} {
-		w.cluster.Nodes = append(w.cluster.Nodes, survey.Node{
+		w.cluster.Nodes = append(w.cluster.Nodes, clusterview.Node{
 			Name: name, Address: fmt.Sprint("192.0.2.", i+1), Version: "4.7.5", Master: i == 0, Testudo: true,
-			State: why.Well, Since: hourAgo(), Agents: 1200, InStep: i > 0,
-			Vitals: &survey.Vitals{
+			State: health.Well, Since: hourAgo(), Agents: 1200, InStep: i > 0,
+			Vitals: &clusterview.Vitals{
 				Version:   "1.0",
 				Started:   hourAgo(),
 				DiskFree:  612e9,
 				DiskTotal: 960e9,
-				DiskDays:  new(reserve.Days(212)),
+				DiskDays:  new(diskreserve.Days(212)),
 				Measured:  true,
 				Events:    8412,
 				CPU:       0.41,
 				History:   []float32{7900, 8900},
-				Ruleset:   &survey.Ruleset{Rules: 626, Loaded: hourAgo()},
+				Ruleset:   &clusterview.Ruleset{Rules: 626, Loaded: hourAgo()},
 			},
 		})
 	}
 	for _, file := range []string{"etc/lists/blocked", "etc/rules/local.xml", "etc/shared/web/agent.conf", "etc/shared/web/merged.mg"} {
-		w.files.List = append(w.files.List, survey.File{Path: file, Size: 14000, Changed: hourAgo()})
+		w.files.List = append(w.files.List, clusterview.File{Path: file, Size: 14000, Changed: hourAgo()})
 	}
 	return w
 }
@@ -181,17 +181,17 @@ func (w *world) Do(_ context.Context, who auth.Identity, method, target string, 
 		}
 		data = map[string]any{"affected_items": items[min(offset, len(items)):min(offset+limit, len(items))], "total_affected_items": len(items)}
 	default:
-		return fault.New(fault.Unspecified, "no such operation")
+		return errcode.New(errcode.Unspecified, "no such operation")
 	}
 	text, err := json.Marshal(map[string]any{"data": data})
 	return cmp.Or(err, json.Unmarshal(text, v))
 }
 
-func (w *world) Cluster(context.Context) (*survey.Cluster, error) {
+func (w *world) Cluster(context.Context) (*clusterview.Cluster, error) {
 	w.change(func() { w.calls["Cluster"]++ })
 	c := w.cluster
 	for _, n := range c.Nodes {
-		r := why.Report{
+		r := health.Report{
 			Node:    n.Name,
 			ToldBy:  "mgr-01",
 			At:      time.Now(),
@@ -206,7 +206,7 @@ func (w *world) Cluster(context.Context) (*survey.Cluster, error) {
 		if n.Vitals != nil {
 			r.Findings = append(r.Findings, n.Vitals.Election.Findings()...)
 			for _, condition := range n.Vitals.Conditions {
-				r.Findings = append(r.Findings, why.FindingOf(condition))
+				r.Findings = append(r.Findings, health.FindingOf(condition))
 			}
 		}
 		c.Reports = append(c.Reports, r)
@@ -214,12 +214,12 @@ func (w *world) Cluster(context.Context) (*survey.Cluster, error) {
 	return &c, nil
 }
 
-func (w *world) Files(_ context.Context, q survey.FileQuery, _ bool) (survey.Files, error) {
+func (w *world) Files(_ context.Context, q clusterview.FileQuery, _ bool) (clusterview.Files, error) {
 	w.change(func() { w.calls["Files"]++ })
 	files := w.files
-	files.List = slices.DeleteFunc(slices.Clone(files.List), func(f survey.File) bool {
+	files.List = slices.DeleteFunc(slices.Clone(files.List), func(f clusterview.File) bool {
 		return !slices.ContainsFunc(q.Prefixes, func(p string) bool { return strings.HasPrefix(f.Path, p) }) ||
-			q.Behind != "" && !slices.ContainsFunc(f.Behind, func(l survey.Lag) bool { return l.Node == q.Behind })
+			q.Behind != "" && !slices.ContainsFunc(f.Behind, func(l clusterview.Lag) bool { return l.Node == q.Behind })
 	})
 	return files, nil
 }
@@ -227,8 +227,8 @@ func (w *world) Files(_ context.Context, q survey.FileQuery, _ bool) (survey.Fil
 func (w *world) Log(context.Context, string, string) ([]string, error) { return w.log, nil }
 
 // handler returns the page's HTTP handler for a node whose cluster key is the given secret.
-func (w *world) handler(secret string) *page.Handler {
-	return page.New(page.Config{
+func (w *world) handler(secret string) *webui.Handler {
+	return webui.New(webui.Config{
 		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret,
 		Survey: w, Auth: w, API: w, Alerts: w.alerts, Log: slog.New(slog.DiscardHandler),
 	})

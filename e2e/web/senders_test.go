@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/httpinput"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
@@ -26,7 +26,7 @@ import (
 )
 
 // postAs sends a body with a token, and fails the test unless the answer has this status.
-func postAs(t *testing.T, n *fleet.Node, token, path, body string, status int) {
+func postAs(t *testing.T, n *localcluster.Node, token, path, body string, status int) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(e2e.Within(t, time.Minute), http.MethodPost, n.APIURL()+path, strings.NewReader(body))
 	check.Must(t, err)
@@ -43,7 +43,7 @@ func postAs(t *testing.T, n *fleet.Node, token, path, body string, status int) {
 func TestSenders_SurviveKillAndRestore(t *testing.T) {
 	// Not parallel: nodes reopen their ports, which another test's child process could hold.
 	const events, alerts, lines = httpinput.EventsPath, "logs/alerts/alerts.json", 3000
-	f := e2e.NewCluster(t, fleet.Options{Workers: 1, API: true})
+	f := e2e.NewCluster(t, localcluster.Options{Workers: 1, API: true})
 	master, worker := f.Master(), f.Nodes()[1]
 	for _, n := range f.Nodes() {
 		e2e.Put(t, n, "etc/rules/sent.xml",
@@ -94,7 +94,7 @@ func TestSenders_SurviveKillAndRestore(t *testing.T) {
 	check.Eventually(t, "the worker serves its API", func() bool {
 		return e2e.Metric(t.Context(), worker, "testudo_http_serving") == 1
 	})
-	e2e.AwaitText(t, []*fleet.Node{worker}, alerts, fmt.Sprint("sent-", lines-1))
+	e2e.AwaitText(t, []*localcluster.Node{worker}, alerts, fmt.Sprint("sent-", lines-1))
 	postAs(t, worker, token+"X", events, "a", 503)
 	postAs(t, worker, removed, events, "a", 401)
 	postAs(t, worker, token, events, "a", 200)
@@ -134,8 +134,8 @@ func BenchmarkSenders(b *testing.B) {
 	} {
 		b.Run(format.name, func(b *testing.B) {
 			c := apitest.Start(b, apitest.Options{Alone: true})
-			added, err := ctl.Send(b.Context(), ctl.New(c.Master().Home), senders.Command, senders.Request{
-				Op:     senders.OpAdd,
+			added, err := ctl.Send(b.Context(), ctl.New(c.Master().Home), ingesttoken.Command, ingesttoken.Request{
+				Op:     ingesttoken.OpAdd,
 				Sender: httpinput.Sender{Name: "bench"},
 			})
 			check.Must(b, err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 func TestArguments_Order(t *testing.T) {
@@ -59,7 +59,7 @@ func TestArguments_EmptyOneDoesNotWidenAChange(t *testing.T) {
 }
 
 func TestPrintable(t *testing.T) {
-	if got := screen.Printable("é\x1b[2J\u202egpj.exe"); got != "é?[2J?gpj.exe" {
+	if got := terminal.Printable("é\x1b[2J\u202egpj.exe"); got != "é?[2J?gpj.exe" {
 		t.Errorf("got %q", got)
 	}
 }

@@ -36,7 +36,7 @@ import (
 	"testudo/internal/cli/sendercmd"
 	"testudo/internal/cli/setupcmd"
 	"testudo/internal/cli/statuscmd"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/child"
 )
@@ -204,7 +204,7 @@ func clusterd(e *command.Env, name string) error {
 			"all traffic is encrypted with the cluster's key, and a tunnel can carry it"}
 	case c.Version:
 		_, err := fmt.Fprintf(e.Out, "%s (Testudo) %s\nCluster protocol %s to %s\nBy the authors of Testudo\nApache License 2.0\n",
-			name, buildinfo.Version(), release.Oldest, release.Newest)
+			name, buildinfo.Version(), wazuhversion.Oldest, wazuhversion.Newest)
 		return err
 	}
 	return nodecmd.RunClusterd(e, name, c)

@@ -5,7 +5,7 @@ import (
 	"runtime"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -17,19 +17,19 @@ type versionCmd struct {
 // versionReport is the JSON output of "testudo version".
 type versionReport struct {
 	buildinfo.Info
-	Protocol string          `json:"protocol"` // the Wazuh version that a node announces by default
-	Oldest   release.Release `json:"oldest_protocol"`
-	Newest   release.Release `json:"newest_protocol"` // the newest Wazuh release that has been tested
-	Platform string          `json:"platform"`
+	Protocol string               `json:"protocol"` // the Wazuh version that a node announces by default
+	Oldest   wazuhversion.Release `json:"oldest_protocol"`
+	Newest   wazuhversion.Release `json:"newest_protocol"` // the newest Wazuh release that has been tested
+	Platform string               `json:"platform"`
 }
 
 // Run prints the version and build information.
 func (c *versionCmd) Run(e *command.Env) error {
 	r := versionReport{
 		Info:     buildinfo.Read(),
-		Protocol: release.Baseline.String(),
-		Oldest:   release.Oldest,
-		Newest:   release.Newest,
+		Protocol: wazuhversion.Baseline.String(),
+		Oldest:   wazuhversion.Oldest,
+		Newest:   wazuhversion.Newest,
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	if c.JSON {

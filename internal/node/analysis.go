@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"testudo/internal/agents/db/stay"
+	"testudo/internal/agents/db/datamove"
 	"testudo/internal/agents/link/eventsocket"
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/enrich"
@@ -26,7 +26,7 @@ import (
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/logging"
 )
 
@@ -55,7 +55,7 @@ func newAnalysis(
 		socket := eventsocket.New(b.path(layout.EventSocket), log, b.metrics)
 		s.events = socket
 		s.onClose(socket.Close)
-		s.show(snapshotOf("analysis", report.ExternalOf(cfg.Home, config.AnalysisService, "Another program analyses events")))
+		s.show(snapshotOf("analysis", statusview.ExternalOf(cfg.Home, config.AnalysisService, "Another program analyses events")))
 		return s, nil
 	}
 
@@ -69,7 +69,7 @@ func newAnalysis(
 	env := module.Env{Database: db.queries, Sender: sender, Log: log}
 	if db.stays != nil {
 		keeper := db.stays.keeper
-		env.Database = stay.Watched{Keeper: keeper, Database: db.queries}
+		env.Database = datamove.Watched{Keeper: keeper, Database: db.queries}
 		env.Policies = keeper
 		env.WaitMemory = keeper.WaitMemory
 	}
@@ -106,7 +106,9 @@ func newAnalysis(
 	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
 	s.run("analysis", s.analyser.Run)
-	s.show(snapshotOf("analysis", func() *report.Analysis { return report.AnalysisOf(s.analyser, sender.Lost(), sightings.counts()) }))
+	s.show(snapshotOf("analysis", func() *statusview.Analysis {
+		return statusview.AnalysisOf(s.analyser, sender.Lost(), sightings.counts())
+	}))
 	return s, nil
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/freeport"
 )
@@ -33,7 +33,7 @@ func TestLocalPrograms(t *testing.T) {
 	run(t, w)
 	worker := localClient(t, w)
 	for _, command := range []string{"get_nodes", "get_health", "dapi", "sendsync", "sendasync"} {
-		if answer, err := worker(command, "{}"); !fault.Has(err, fault.NotConnected) {
+		if answer, err := worker(command, "{}"); !errcode.Has(err, errcode.NotConnected) {
 			t.Errorf("%s without a master: %q, %v", command, answer, err)
 		}
 	}
@@ -47,7 +47,7 @@ func TestLocalPrograms(t *testing.T) {
 		if err == nil && strings.Contains(answer, `"w1"`) {
 			break
 		}
-		if err != nil && !fault.Has(err, fault.NotConnected) || time.Now().After(soon) {
+		if err != nil && !errcode.Has(err, errcode.NotConnected) || time.Now().After(soon) {
 			t.Fatalf("%q, %v", answer, err)
 		}
 	}
@@ -57,24 +57,24 @@ func TestLocalPrograms(t *testing.T) {
 		command string
 		payload string
 		want    []string // substrings of the answer
-		code    fault.Code
+		code    errcode.Code
 	}{
 		{"configuration of the master", master, "get_config", "", []string{`"node_name": "m"`, strings.Repeat("k", 32), `"disabled": false`}, 0},
 		{"configuration of the worker", worker, "get_config", "", []string{`"node_name": "w1"`}, 0},
 		{"nodes", master, "get_nodes", `{"filter_type": "worker"}`, []string{`"w1"`, `"totalItems": 1`}, 0},
-		{"unknown node", master, "get_nodes", `{"filter_node": "x"}`, nil, fault.NodeAbsent},
-		{"unknown node, asked on the worker", worker, "get_nodes", `{"filter_node": "x"}`, nil, fault.NodeAbsent},
+		{"unknown node", master, "get_nodes", `{"filter_node": "x"}`, nil, errcode.NodeAbsent},
+		{"unknown node, asked on the worker", worker, "get_nodes", `{"filter_node": "x"}`, nil, errcode.NodeAbsent},
 		{"health", master, "get_health", "null", []string{`"n_connected_nodes": 1`, `"m"`}, 0},
 		{"health, asked on the worker", worker, "get_health", "null", []string{`"n_connected_nodes": 1`, `"w1"`}, 0},
 		{"hashes", worker, "get_hash", "", []string{"{"}, 0},
-		{"request without function", master, "dapi", "{}", nil, fault.Unspecified},
-		{"daemon that does not run", worker, "sendsync", `{"daemon_name": "authd", "message": {}}`, nil, fault.RemoteText},
-		{"forwarded to nobody", master, "dapi_fwd", "w2 {}", nil, fault.UnknownNode},
+		{"request without function", master, "dapi", "{}", nil, errcode.Unspecified},
+		{"daemon that does not run", worker, "sendsync", `{"daemon_name": "authd", "message": {}}`, nil, errcode.RemoteText},
+		{"forwarded to nobody", master, "dapi_fwd", "w2 {}", nil, errcode.UnknownNode},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			answer, err := tc.ask(tc.command, tc.payload)
-			if tc.code == 0 && err != nil || tc.code != 0 && !fault.Has(err, tc.code) {
+			if tc.code == 0 && err != nil || tc.code != 0 && !errcode.Has(err, tc.code) {
 				t.Fatalf("%q, %v", answer, err)
 			}
 			for _, part := range tc.want {

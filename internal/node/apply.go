@@ -13,8 +13,8 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/lastgood"
-	"testudo/internal/node/report"
 	"testudo/internal/node/services"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -57,7 +57,7 @@ func (b *base) onChange(reads config.Selection, apply applyFunc) applyFunc {
 // reloadState holds the state of Reload.
 type reloadState struct {
 	running atomic.Pointer[config.Config] // nil until the first reload
-	status  atomic.Pointer[report.Settings]
+	status  atomic.Pointer[statusview.Settings]
 	failed  chan struct{} // wakes retryChanges
 
 	mu       sync.Mutex       // held during a reload
@@ -139,11 +139,11 @@ func (b *base) Reload(ctx context.Context) error {
 // didn't apply.
 func (b *base) NeedsRestart() []string { return slices.Clone(b.settingsStatus().NeedsRestart) }
 
-func (b *base) settingsStatus() report.Settings {
+func (b *base) settingsStatus() statusview.Settings {
 	if s := b.live.status.Load(); s != nil {
 		return *s
 	}
-	return report.Settings{NeedsRestart: []string{}}
+	return statusview.Settings{NeedsRestart: []string{}}
 }
 
 // applyLocked calls the appliers with b.live.wanted, and reports the outcome.
@@ -151,7 +151,7 @@ func (b *base) applyLocked(ctx context.Context) error {
 	l, log, before := &b.live, b.taskLog("Settings"), b.withCurrentKey() // a rotation changes the key and the file by itself
 	l.running.Store(before)
 	var failures []error
-	now := report.Settings{ReloadedAt: time.Now()}
+	now := statusview.Settings{ReloadedAt: time.Now()}
 	for _, a := range l.appliers {
 		next := b.current()
 		if a.owns != nil {

@@ -24,7 +24,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/checkup"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/alertfile"
@@ -185,12 +185,12 @@ func TestReload_NeedsRestart(t *testing.T) {
 	l.change(sections)
 	for _, broken := range []string{"", "<ossec_config>", "<ossec_config></ossec_config>"} {
 		l.write(config.ConfPath, broken)
-		if err := l.Reload(t.Context()); !errors.Is(err, config.ErrInvalid) || !l.has(checkup.SettingsInvalid.Name) || l.Config().Analysis.LogAlertLevel != 9 {
+		if err := l.Reload(t.Context()); !errors.Is(err, config.ErrInvalid) || !l.has(selfcheck.SettingsInvalid.Name) || l.Config().Analysis.LogAlertLevel != 9 {
 			t.Errorf("%q: %v", broken, err)
 		}
 	}
 	l.change(sections)
-	if l.has(checkup.SettingsInvalid.Name) {
+	if l.has(selfcheck.SettingsInvalid.Name) {
 		t.Error("the condition stays after the repair")
 	}
 }

@@ -14,17 +14,17 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
-	"testudo/internal/node/checkup"
 	"testudo/internal/node/restart"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
+	"testudo/internal/platform/throttle"
 )
 
 // base holds the dependencies that all of the node's services are built with. Its fields
@@ -46,14 +46,14 @@ type base struct {
 	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
 	live     reloadState       // for Reload and NeedsRestart
 	restarts *restart.Restarter
-	checks   *checkup.Checker // set by newHealth
+	checks   *selfcheck.Checker // set by newHealth
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 
 	balancers export.Checks
 
-	pacer       pace.Pacer          // shared by searches and scans
-	upkeepPacer pace.Pacer          // shared by indexing and the daily work
+	pacer       throttle.Pacer      // shared by searches and scans
+	upkeepPacer throttle.Pacer      // shared by indexing and the daily work
 	alertIndex  *alertindex.Indexer // set by addAlertStore
 	scanning    finding.Current     // the feeds of vulnerabilities that are in use
 	accepted    *accepted.File

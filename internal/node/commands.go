@@ -9,20 +9,20 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
-	"testudo/internal/cluster/exchange/rollcall"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sharedkey"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/alertprune"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/feedsync"
-	"testudo/internal/feature/history"
-	"testudo/internal/feature/holdings"
-	"testudo/internal/feature/pruning"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 )
 
 // operatorCommands lists the commands that a node takes from operators, on its local socket and
@@ -35,33 +35,33 @@ var operatorCommands = []operator.Spec{
 	drops.Command.Spec(),
 	failover.Command.Spec(),
 	feedsync.Command.Spec(),
-	history.Command.Spec(),
-	holdings.Command.Spec(),
-	pruning.Command.Spec(),
-	report.ReceiptCommand.Spec(),
-	rollout.Command.Spec(),
-	senders.Command.Spec(),
+	confighistory.Command.Spec(),
+	alertcoverage.Command.Spec(),
+	alertprune.Command.Spec(),
+	statusview.ReceiptCommand.Spec(),
+	noderestart.Command.Spec(),
+	ingesttoken.Command.Spec(),
 	sharedkey.Command.Spec(),
 	sourcewatch.Command.Spec(),
-	why.Command.Spec(),
-	why.ForgetCommand.Spec(),
+	health.Command.Spec(),
+	health.ForgetCommand.Spec(),
 }
 
 // handlers returns the master's handlers of operators' commands.
 func (m *masterRole) handlers() operator.Handlers {
 	return operator.Handlers{
-		authority.Command.Name: operator.Handle(authority.Command, m.authority.Handle),
-		balance.Command.Name:   operator.Handle(balance.Command, m.balance.Handle),
-		drops.Command.Name:     operator.Handle(drops.Command, m.drops.Handle),
-		feedsync.Command.Name:  operator.Handle(feedsync.Command, m.feeds.Handle),
-		history.Command.Name:   operator.Handle(history.Command, m.history.Handle),
-		holdings.Command.Name:  operator.Handle(holdings.Command, m.holdings.Handle),
-		pruning.Command.Name:   operator.Handle(pruning.Command, m.pruning.Handle),
-		rollout.Command.Name:   operator.Handle(rollout.Command, m.restarts.Handle),
-		senders.Command.Name:   operator.Handle(senders.Command, m.senders.Handle),
-		sharedkey.Command.Name: operator.Handle(sharedkey.Command, m.sharedKey.Handle),
-		why.Command.Name:       m.reasons.Ask,
-		why.ForgetCommand.Name: m.reasons.Forget,
+		authority.Command.Name:     operator.Handle(authority.Command, m.authority.Handle),
+		balance.Command.Name:       operator.Handle(balance.Command, m.balance.Handle),
+		drops.Command.Name:         operator.Handle(drops.Command, m.drops.Handle),
+		feedsync.Command.Name:      operator.Handle(feedsync.Command, m.feeds.Handle),
+		confighistory.Command.Name: operator.Handle(confighistory.Command, m.history.Handle),
+		alertcoverage.Command.Name: operator.Handle(alertcoverage.Command, m.holdings.Handle),
+		alertprune.Command.Name:    operator.Handle(alertprune.Command, m.pruning.Handle),
+		noderestart.Command.Name:   operator.Handle(noderestart.Command, m.restarts.Handle),
+		ingesttoken.Command.Name:   operator.Handle(ingesttoken.Command, m.senders.Handle),
+		sharedkey.Command.Name:     operator.Handle(sharedkey.Command, m.sharedKey.Handle),
+		health.Command.Name:        m.reasons.Ask,
+		health.ForgetCommand.Name:  m.reasons.Forget,
 
 		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, m.sources.Handle),
 	}
@@ -71,12 +71,12 @@ func (m *masterRole) handlers() operator.Handlers {
 // only if the worker does more than pass it on, such as standing in for an older master.
 func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 	h := operator.Handlers{
-		authority.Command.Name: w.identities.Handle,
-		balance.Command.Name:   w.balance.Handle,
-		drops.Command.Name:     operator.Handle(drops.Command, w.drops.Handle),
-		feedsync.Command.Name:  operator.Handle(feedsync.Command, w.feeds.Handle),
-		why.Command.Name:       w.reasons.Ask,
-		why.ForgetCommand.Name: w.reasons.Forget,
+		authority.Command.Name:    w.identities.Handle,
+		balance.Command.Name:      w.balance.Handle,
+		drops.Command.Name:        operator.Handle(drops.Command, w.drops.Handle),
+		feedsync.Command.Name:     operator.Handle(feedsync.Command, w.feeds.Handle),
+		health.Command.Name:       w.reasons.Ask,
+		health.ForgetCommand.Name: w.reasons.Forget,
 
 		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, w.sources.Handle),
 	}
@@ -106,11 +106,11 @@ func (n *instance) handlers() operator.Handlers {
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
-		drain.UploadCommand.Name:   operator.Handle(drain.UploadCommand, upload),
-		failover.Command.Name:      operator.Handle(failover.Command, n.election.controller.Handle),
-		pruning.Command.Name:       n.pruner().Handler(n.roles.handler(pruning.Command.Name)),
-		report.ReceiptCommand.Name: operator.Handle(report.ReceiptCommand, accept),
-		rollout.Command.Name:       rollout.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(rollout.Command.Name)),
+		drain.UploadCommand.Name:       operator.Handle(drain.UploadCommand, upload),
+		failover.Command.Name:          operator.Handle(failover.Command, n.election.controller.Handle),
+		alertprune.Command.Name:        n.pruner().Handler(n.roles.handler(alertprune.Command.Name)),
+		statusview.ReceiptCommand.Name: operator.Handle(statusview.ReceiptCommand, accept),
+		noderestart.Command.Name:       noderestart.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(noderestart.Command.Name)),
 	}
 	h := operator.Handlers{}
 	for _, c := range operatorCommands {
@@ -132,8 +132,8 @@ func (n *instance) remoteHandlers() operator.Handlers {
 }
 
 // relayedTo returns the exchange in which the master's handlers answer the commands that workers pass on.
-func relayedTo(master operator.Handlers) rollcall.Relayed {
-	relayed := rollcall.Relayed{}
+func relayedTo(master operator.Handlers) fanout.Relayed {
+	relayed := fanout.Relayed{}
 	for _, c := range operatorCommands {
 		if c.OnWorker == operator.Relayed {
 			relayed[c.Name] = master[c.Name]

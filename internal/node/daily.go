@@ -6,7 +6,7 @@ import (
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/mail"
-	"testudo/internal/feature/pruning"
+	"testudo/internal/feature/alertprune"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/status"
@@ -54,8 +54,8 @@ func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliverie
 }
 
 // pruner returns this node's end of "testudo alerts prune". Late: b.oldLogs is set by newDaily.
-func (b *base) pruner() pruning.Node {
-	return pruning.Node{Name: b.cfg.Cluster.NodeName, Keeper: b.oldLogs.Load}
+func (b *base) pruner() alertprune.Node {
+	return alertprune.Node{Name: b.cfg.Cluster.NodeName, Keeper: b.oldLogs.Load}
 }
 
 // sizeLimit returns retention.max_size, if the node enforces it.

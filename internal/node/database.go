@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/agents/db/agentstatus"
 	"testudo/internal/agents/db/agenttable"
-	"testudo/internal/agents/db/census"
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/agents/db/inventoryindex"
@@ -263,7 +263,7 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Log:      b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})
 	db.run("agents and groups follow files", db.reconciler.Run)
-	db.run("agents by state", census.New(census.Config{
+	db.run("agents by state", agentstatus.New(agentstatus.Config{
 		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
 		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.taskLog("Silent agents"), Metrics: b.metrics, Health: b.health,
 	}).Run)

@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/failover"
 )
@@ -46,7 +46,7 @@ func specOf(r failover.Role) roleSpec {
 }
 
 // view returns the election as this node sees it, or nil unless the node is master-eligible.
-func (e *election) view() *why.Election { return e.controller.Report().Election() }
+func (e *election) view() *health.Election { return e.controller.Report().Election() }
 
 // viewOrNil is like view, but returns an untyped nil if there is no election. /readyz omits
 // only a nil interface, not one that holds a nil pointer.

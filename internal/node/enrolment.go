@@ -12,11 +12,11 @@ import (
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/link/versionrefusal"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/unixsock"
 )
@@ -42,7 +42,7 @@ func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *
 	}
 	s.tooNew, s.proxy = tooNew.usedBy(&s.service), b.proxyGate("enrolment", "Enrolment")
 	s.ports.parts = s.newParts(b, "enrolment")
-	s.show(snapshotOf("enrolment", func() *report.Enrolment { return s.statusIn(roles.latest()) }))
+	s.show(snapshotOf("enrolment", func() *statusview.Enrolment { return s.statusIn(roles.latest()) }))
 	s.applies("rules of enrolment", func(c *config.Config) []any { return []any{&c.Auth.Force, &c.Auth.Purge, &c.Auth.KeyRequest} }, nil)
 	s.applies("enrolment", func(c *config.Config) []any {
 		a, set := &c.Auth, &c.Testudo.Enrolment
@@ -185,11 +185,11 @@ func (b *base) authSettings() enrolment.Settings {
 }
 
 // statusIn returns the status of enrolment while r is the node's role.
-func (s *enrolmentService) statusIn(r *role) *report.Enrolment {
+func (s *enrolmentService) statusIn(r *role) *statusview.Enrolment {
 	if !s.b.current().Enrols() {
 		return nil
 	}
-	e, port := new(report.Enrolment), s.port()
+	e, port := new(statusview.Enrolment), s.port()
 	if r.master != nil {
 		e.Keys = r.master.keys.Len()
 	}
@@ -198,8 +198,8 @@ func (s *enrolmentService) statusIn(r *role) *report.Enrolment {
 	}
 	e.Port = new(port.Stats())
 	if r.worker != nil {
-		text, since, _ := why.EnrolmentProblem(r.worker.member, r.worker.enrolments)
-		e.NoKeys, e.Since = text, report.OptionalTime(since)
+		text, since, _ := health.EnrolmentProblem(r.worker.member, r.worker.enrolments)
+		e.NoKeys, e.Since = text, statusview.OptionalTime(since)
 	}
 	return e
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/api/functions/managerapi"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -237,14 +237,14 @@ func TestServices(t *testing.T) {
 	c.Testudo.Services.Choice[config.ListenerService], c.Testudo.Services.Choice[config.AnalysisService] = config.External, config.External
 	for _, test := range []struct {
 		node     *instance
-		severity why.Severity
+		severity health.Severity
 		want     []string
 	}{
-		{embedded, why.Note, []string{"Agents connect at 127.0.0.1:", "Events are analysed with 2 rules"}},
-		{run(t, c), why.Warning, []string{"no process answers at queue/sockets/remote", "no process answers at queue/sockets/queue"}},
+		{embedded, health.Note, []string{"Agents connect at 127.0.0.1:", "Events are analysed with 2 rules"}},
+		{run(t, c), health.Warning, []string{"no process answers at queue/sockets/remote", "no process answers at queue/sockets/queue"}},
 	} {
-		services := status.Snapshots[why.Explainer](test.node.metrics)
-		services = slices.DeleteFunc(services, func(s why.Explainer) bool { return s.Explain().Text == "" })
+		services := status.Snapshots[health.Explainer](test.node.metrics)
+		services = slices.DeleteFunc(services, func(s health.Explainer) bool { return s.Explain().Text == "" })
 		for i := range test.want {
 			if f := services[i].Explain(); f.Severity != test.severity || !strings.Contains(f.Text, test.want[i]) {
 				t.Errorf("%+v, want %q", f, test.want[i])

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/report"
 	"testudo/internal/node/restart"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -101,7 +101,7 @@ func newExecd(b *base, isReady func() bool, held func() error) (*execdService, e
 	s.warnOfFailures(b, responsesFailed, "Active responses have failed on this machine", func() uint64 {
 		return s.runner.Stats().Failed
 	})
-	s.show(snapshotOf("execd", func() report.Execd { return report.Execd{Stats: s.runner.Stats()} }))
+	s.show(snapshotOf("execd", func() statusview.Execd { return statusview.Execd{Stats: s.runner.Stats()} }))
 	return s, nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/freeport"
 )
 
@@ -34,7 +34,7 @@ func TestExecutor(t *testing.T) {
 		if with && (err != nil || got != answer) {
 			t.Errorf("%s, %v", got, err)
 		}
-		if !with && !fault.Has(err, fault.NoScanner) {
+		if !with && !errcode.Has(err, errcode.NoScanner) {
 			t.Errorf("without a program: %s, %v", got, err)
 		}
 	}

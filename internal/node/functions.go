@@ -18,10 +18,10 @@ import (
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/filecheck"
-	"testudo/internal/feature/holdings"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/remotectl"
@@ -35,16 +35,16 @@ type apiFunctions struct {
 	agents   *agentapi.API
 	edits    editapi.Config // without the fields that depend on the role
 	analyser func() *analyser.Service
-	alerts   *alertapi.Store   // this node's alerts, which the pages of all nodes search
-	indexed  *alertapi.Indexer // the alerts that no node has, from OpenSearch
-	bucket   *alertapi.Bucket  // likewise, from the bucket
-	shelf    *holdings.Shelf   // describes this node's files of alerts to the master
-	executor dapi.Fallback     // runs the functions that the node lacks; nil unless one is configured
+	alerts   *alertapi.Store      // this node's alerts, which the pages of all nodes search
+	indexed  *alertapi.Indexer    // the alerts that no node has, from OpenSearch
+	bucket   *alertapi.Bucket     // likewise, from the bucket
+	shelf    *alertcoverage.Shelf // describes this node's files of alerts to the master
+	executor dapi.Fallback        // runs the functions that the node lacks; nil unless one is configured
 
 	// survey samples this node's state for the operators' page. A node without the HTTP API
 	// needs it too, because other nodes query it. surveyOf adapts it to a role.
-	survey       *survey.Service
-	surveyConfig survey.Config
+	survey       *clusterview.Service
+	surveyConfig clusterview.Config
 }
 
 // nodeState gives the API functions access to the state of services that are built after
@@ -54,7 +54,7 @@ type nodeState interface {
 	isCatchingUp() bool
 	receivedEvents() uint64
 	analyser() *analyser.Service
-	vitals() survey.Vitals
+	vitals() clusterview.Vitals
 	alertSearch() *alertsearch.Service
 	restarter() func()
 	storeConf(ctx context.Context, text []byte, write func() error) error
@@ -98,11 +98,11 @@ func newFunctions(
 		s.executor = pool
 		s.run("external executor", pool.Serve)
 	}
-	s.surveyConfig = survey.Config{Node: cfg.Cluster.NodeName, Home: b.home, States: files.states, Own: state.vitals}
+	s.surveyConfig = clusterview.Config{Node: cfg.Cluster.NodeName, Home: b.home, States: files.states, Own: state.vitals}
 	if analyses {
 		s.surveyConfig.Events = state.receivedEvents
 	}
-	s.survey = survey.New(s.surveyConfig)
+	s.survey = clusterview.New(s.surveyConfig)
 	return s
 }
 
@@ -165,7 +165,7 @@ func neededDaemons(b *base) dapi.Readiness {
 
 // surveyOf returns the survey service, configured for role r. Exactly one of master and
 // worker must be set.
-func (s *apiFunctions) surveyOf(r *role, master *survey.MasterConfig, worker *survey.WorkerConfig) *survey.Service {
+func (s *apiFunctions) surveyOf(r *role, master *clusterview.MasterConfig, worker *clusterview.WorkerConfig) *clusterview.Service {
 	cfg := s.surveyConfig
 	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth
 	cfg.Reports = r.reports

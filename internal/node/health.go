@@ -3,21 +3,21 @@ package node
 import (
 	"context"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/member"
-	"testudo/internal/feature/alarm"
+	"testudo/internal/feature/healthalert"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/reserve"
-	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
-	"testudo/internal/node/report"
+	"testudo/internal/node/selfcheck"
+	"testudo/internal/node/statusview"
 )
 
 // newHealth builds the node's checks of itself, and its own alerts. isStopWanted reports whether the
 // node stops at an operator's request, rather than because of an error.
 func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() string, isStopWanted func() bool) *service {
 	s := new(service)
-	b.checks = checkup.New(checkup.Config{
+	b.checks = selfcheck.New(selfcheck.Config{
 		Settings:    b.withCurrentKey,
 		Unread:      func() []string { return b.restarts.State().Unread },
 		WhyNotReady: whyNotReady,
@@ -26,21 +26,21 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 		Notifier:    b.notifier,
 		Health:      b.health,
 	})
-	s.show(snapshotOf("", func() report.Exposure { return report.Exposure{Settings: b.current()} }))
+	s.show(snapshotOf("", func() statusview.Exposure { return statusview.Exposure{Settings: b.current()} }))
 	s.show(snapshotOf("", b.checks.Forecast))
 	s.run("reserve of disk space", func(ctx context.Context) error {
-		return reserve.Keep(ctx, b.cfg.Home, b.taskLog("Health"))
+		return diskreserve.Keep(ctx, b.cfg.Home, b.taskLog("Health"))
 	})
 	s.run("checks", b.checks.Run)
-	round := func(ctx context.Context) (why.Assessment, why.Duty) {
+	round := func(ctx context.Context) (health.Assessment, health.Duty) {
 		r := roles.latest() // only once, because the role can change at any time
 		if r.worker != nil {
 			return r.worker.reasons.Round(ctx)
 		}
-		return r.master.reasons.Own(), why.Duty{}
+		return r.master.reasons.Own(), health.Duty{}
 	}
 	s.run("own alerts", func(ctx context.Context) error {
-		return alarm.WatchNode(ctx, b.alarmConfig(events.Submit), round)
+		return healthalert.WatchNode(ctx, b.alarmConfig(events.Submit), round)
 	})
 	s.run("farewell", func(ctx context.Context) error {
 		<-ctx.Done()
@@ -55,18 +55,18 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 // recheck brings the results of the node's checks up to date.
 func (b *base) recheck() { b.checks.Check() }
 
-func (b *base) alarmConfig(submit func(context.Context, []byte) error) alarm.Config {
-	return alarm.Config{Home: b.home, Submit: submit, Log: b.taskLog("Health")}
+func (b *base) alarmConfig(submit func(context.Context, []byte) error) healthalert.Config {
+	return healthalert.Config{Home: b.home, Submit: submit, Log: b.taskLog("Health")}
 }
 
 // masterAlarms makes a master raise the alerts about its cluster.
 func (s *roleRunner) masterAlarms(r *role, lease ledger.Lease) {
-	takeover := alarm.Takeover{SawLoss: s.lostMaster.Load()}
+	takeover := healthalert.Takeover{SawLoss: s.lostMaster.Load()}
 	if own := s.election.controller.Replica(); own != nil {
 		takeover.Changes = own.Status().Changes
 	}
 	r.group.Add("alerts about the cluster", func(ctx context.Context) error {
-		return alarm.WatchCluster(ctx, s.alarmConfig(s.submit), lease, takeover, r.master.reasons.Round)
+		return healthalert.WatchCluster(ctx, s.alarmConfig(s.submit), lease, takeover, r.master.reasons.Round)
 	})
 }
 
@@ -89,7 +89,7 @@ func (r *role) announceStop(ctx context.Context) {
 }
 
 // reports returns the reports on all nodes, as this role knows them.
-func (r *role) reports(ctx context.Context) []why.Report {
+func (r *role) reports(ctx context.Context) []health.Report {
 	if r.master != nil {
 		return r.master.reasons.Reports(ctx)
 	}

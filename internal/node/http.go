@@ -10,9 +10,9 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/api/page"
 	"testudo/internal/api/web/httpapi"
 	"testudo/internal/api/web/operation"
+	"testudo/internal/api/webui"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/buildinfo"
 )
@@ -55,11 +55,11 @@ func newHTTPAPI(
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
 	})
-	var rules page.Analysis
+	var rules webui.Analysis
 	if events.analyser != nil {
 		rules = events.analyser
 	}
-	pages := page.New(page.Config{
+	pages := webui.New(webui.Config{
 		Analysis:      rules,
 		Settings:      b.current,
 		Node:          name,

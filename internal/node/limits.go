@@ -8,7 +8,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 )
 
 // This file holds the limits of the cluster protocol that both roles use.
@@ -54,16 +54,16 @@ func correlationBytes(cfg *config.Config) int64 {
 		return size
 	}
 	processors := int64(runtime.GOMAXPROCS(0))
-	return min(size, 2*garbage.Fit(size*processors)/processors)
+	return min(size, 2*gctune.Fit(size*processors)/processors)
 }
 
 // fitted returns the bytes that a setting allows. Under a memory limit, a setting at its default
-// shrinks to queues times the size that garbage.Fit allows. A value that the operator has set stays.
+// shrinks to queues times the size that gctune.Fit allows. A value that the operator has set stays.
 func fitted(set, usual config.ByteSize, queues float64) int64 {
 	if set != usual {
 		return int64(set)
 	}
-	queueBytes := garbage.Fit[int64](math.MaxInt64)
+	queueBytes := gctune.Fit[int64](math.MaxInt64)
 	return int64(min(float64(set), queues*float64(queueBytes)))
 }
 

@@ -22,8 +22,8 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
-	"testudo/internal/node/report"
 	"testudo/internal/node/services"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -44,11 +44,11 @@ type agentListener struct {
 func newListener(b *base, db *database, events events, tooNew *versionRefusals, roles *roleSwitch, syslog func() []*syslogport.Port) (*agentListener, error) {
 	s := &agentListener{service: service{stage: stageListener}}
 	if b.plan.Of(config.ListenerService).Mode == services.External {
-		s.show(snapshotOf("listener", report.ExternalOf(b.cfg.Home, config.ListenerService, "Agents connect to another program")))
+		s.show(snapshotOf("listener", statusview.ExternalOf(b.cfg.Home, config.ListenerService, "Agents connect to another program")))
 		return s, nil
 	}
-	s.show(snapshotOf("listener", func() report.Listener {
-		return report.ListenerOf(b.currentPlan().Embeds(config.ListenerService) && s.ready(), s.portStatus(), syslog())
+	s.show(snapshotOf("listener", func() statusview.Listener {
+		return statusview.ListenerOf(b.currentPlan().Embeds(config.ListenerService) && s.ready(), s.portStatus(), syslog())
 	}))
 	if !b.plan.AcceptsAgents() {
 		return s, nil
@@ -194,11 +194,11 @@ func (s *agentListener) whyTurnsAway() string {
 }
 
 // portStatus returns the status of the agents' port, or nil if the node has no such port.
-func (s *agentListener) portStatus() *report.Port {
+func (s *agentListener) portStatus() *statusview.Port {
 	if s.listener == nil {
 		return nil
 	}
-	return report.PortOf(s.listener, s.files, &s.counts)
+	return statusview.PortOf(s.listener, s.files, &s.counts)
 }
 
 // versionRefusals records the agents that are refused because they are newer than the node.

@@ -4,14 +4,14 @@ import (
 	"time"
 
 	analyser "testudo/internal/analysis/service"
-	"testudo/internal/cluster/exchange/sightings"
+	"testudo/internal/cluster/exchange/correlation"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 )
 
 // loginQueue passes a worker's logins to the master, for the scenarios. It outlives roles.
 type loginQueue struct {
-	*sightings.LoginWorker
+	*correlation.LoginWorker
 	base     *base
 	analyser func() *analyser.Service
 }
@@ -22,7 +22,7 @@ func newLoginQueue(b *base, analyser func() *analyser.Service) *loginQueue {
 		return nil
 	}
 	learn := func(answers [][]byte) { analyser().LearnAttacks(answers) }
-	return &loginQueue{sightings.NewLoginWorker(b.health, b.log, learn), b, analyser}
+	return &loginQueue{correlation.NewLoginWorker(b.health, b.log, learn), b, analyser}
 }
 
 // IsSending implements engine.LoginSender.
@@ -39,7 +39,7 @@ func (q *loginQueue) masterEnd() []member.Exchange {
 	count := func(records [][]byte, skew time.Duration) ([][]byte, error) {
 		return q.analyser().CountLogins(records, skew)
 	}
-	return []member.Exchange{sightings.NewLoginMaster(count)}
+	return []member.Exchange{correlation.NewLoginMaster(count)}
 }
 
 // workerEnd returns the exchange that sends this worker's logins, or none if q is nil.

@@ -22,22 +22,22 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/exchange/usedids"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/alertprune"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/feature/haproxy"
-	"testudo/internal/feature/history"
-	"testudo/internal/feature/holdings"
-	"testudo/internal/feature/pruning"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/config"
@@ -48,7 +48,7 @@ import (
 // masterRole holds the parts that only a master has. workerRole holds their counterparts.
 type masterRole struct {
 	spool     *bundle.Spool
-	files     *integrity.Master
+	files     *filesync.Master
 	keySync   *keysync.Master // nil if cluster.json leaves out client.keys
 	settings  *settings.Master
 	settle    func(context.Context, ...string) error // waits until changed files are committed to the ledger; nil without an election
@@ -68,15 +68,15 @@ type masterRole struct {
 	drops     *drops.Master
 	feeds     *feedsync.Master
 	sources   *sourcewatch.Master
-	reasons   *why.Master
-	restarts  *rollout.Master
+	reasons   *health.Master
+	restarts  *noderestart.Master
 	sharedKey *sharedkey.Master
-	senders   *senders.Master
-	history   *history.History
+	senders   *ingesttoken.Master
+	history   *confighistory.History
 	mounted   *ledger.Store // the table ledger.Mounted; nil without mounted files
-	holdings  *holdings.Master
+	holdings  *alertcoverage.Master
 	inbox     *inbox.Book
-	pruning   *pruning.Master
+	pruning   *alertprune.Master
 	member    *member.Master
 	lease     ledger.Lease // nil on a fixed master
 	listener  net.Listener // accepts the workers
@@ -170,7 +170,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 	if m.spool, err = bundle.OpenSpool(s.home, layout.SpoolDir, int64(set.Integrity.CacheBytes), com.CompressLevel); err != nil {
 		return fmt.Errorf("open spool of compressed files: %w", err)
 	}
-	c := integrity.MasterConfig{
+	c := filesync.MasterConfig{
 		Node: cfg.Cluster.NodeName, Release: s.releases.presented, Items: cfg.Items,
 		Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile,
 		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance,
@@ -206,7 +206,7 @@ func (s *roleRunner) masterFiles(ctx context.Context, r *role, spec roleSpec) (e
 		c.Members = m.builder.Members
 		r.group.Add("groups' files", m.builder.Run)
 	}
-	m.files = integrity.NewMaster(c, s.files.tree, m.spool)
+	m.files = filesync.NewMaster(c, s.files.tree, m.spool)
 	r.hasFiles = m.files.Ready
 	if spec.lease == nil {
 		return nil
@@ -415,6 +415,6 @@ func (s *roleRunner) closeMaster(m *masterRole) {
 	if m.spool != nil {
 		_ = m.spool.Close()
 	}
-	s.metrics.ResetGauges(registrar.Metrics, integrity.Metrics, groups.Metrics)
+	s.metrics.ResetGauges(registrar.Metrics, filesync.Metrics, groups.Metrics)
 	s.metrics.Set(bundleCache, 0)
 }

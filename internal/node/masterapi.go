@@ -14,21 +14,21 @@ import (
 	"testudo/internal/api/functions"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/securityapi"
-	"testudo/internal/api/page/survey"
-	"testudo/internal/api/web/guard"
+	"testudo/internal/api/web/workerguard"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/exchange/sharedkey"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/feature/history"
-	"testudo/internal/feature/pruning"
+	"testudo/internal/feature/alertprune"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
 )
@@ -54,9 +54,9 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		Name: cfg.Cluster.NodeName, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
 		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
 	})
-	m.pruning = &pruning.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
+	m.pruning = &alertprune.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
 	m.reasons = s.masterWhy(r)
-	r.survey = s.functions.surveyOf(r, &survey.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
+	r.survey = s.functions.surveyOf(r, &clusterview.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 
 	alerts := alertapi.Functions{
 		Store:  s.functions.alerts,
@@ -78,7 +78,7 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 	requestsConfig.Settle, requestsConfig.Writing = m.settle, m.history.Writing
 	requestsConfig.MayHaveWritten = s.files.tree.InvalidateAll
 	m.restarts = s.masterRestarts(r)
-	workerGuard := guard.New(guard.Config{
+	workerGuard := workerguard.New(workerguard.Config{
 		Node:   cfg.Cluster.NodeName,
 		Tokens: s.tokens,
 		Audit:  s.audit.trail,
@@ -106,11 +106,11 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 // masterHistory builds the history of the master's settings and synchronised files.
 func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
 	m := r.master
-	m.history = history.New(history.Config{
+	m.history = confighistory.New(confighistory.Config{
 		Home: s.home, Lease: lease, Audit: s.audit.trail, Health: r.health, Log: s.taskLog("History"),
-		Sources: map[string]history.Source{
-			history.SettingsSource: &history.Settings{Master: m.settings},
-			history.FilesSource:    &history.Files{Master: m.files, Home: s.home, Config: s.cfg},
+		Sources: map[string]confighistory.Source{
+			confighistory.SettingsSource: &confighistory.Settings{Master: m.settings},
+			confighistory.FilesSource:    &confighistory.Files{Master: m.files, Home: s.home, Config: s.cfg},
 		},
 		Limits: func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
 	})
@@ -118,8 +118,8 @@ func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
 }
 
 // masterRestarts builds the master's handlers for `ctl nodes` and `restart`.
-func (s *roleRunner) masterRestarts(r *role) *rollout.Master {
-	return rollout.NewMaster(rollout.MasterConfig{
+func (s *roleRunner) masterRestarts(r *role) *noderestart.Master {
+	return noderestart.NewMaster(noderestart.MasterConfig{
 		Name: s.cfg.Cluster.NodeName, Node: s.restarts, Replica: s.election.controller.Replica,
 		Settings: r.master.settings,
 	})
@@ -145,7 +145,7 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 		Embedded: map[string]sendsync.Embedded{}, Home: s.cfg.Home,
 		Parallel: set.SendSync.Parallel, Waiting: set.SendSync.Waiting, AnswerTime: set.SendSync.AnswerTime,
 		MessageBytes: int(set.Local.MessageBytes), Log: s.log,
-		Refusal: fault.RunOnMasterOrLogIn(s.cfg.Cluster.NodeName),
+		Refusal: errcode.RunOnMasterOrLogIn(s.cfg.Cluster.NodeName),
 		Screens: map[string]sendsync.Screen{
 			authd: m.registrar.Screen, remoted: control.Screen, upgrade.TaskDaemon: upgrade.Screen, wazuhDB: inventoryindex.Screen,
 		},
@@ -166,9 +166,9 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 }
 
 // masterWhy builds the master's handlers for `doctor` and `ctl forget`.
-func (s *roleRunner) masterWhy(r *role) *why.Master {
+func (s *roleRunner) masterWhy(r *role) *health.Master {
 	m := r.master
-	return why.NewMaster(why.MasterConfig{
+	return health.NewMaster(health.MasterConfig{
 		Name:       s.cfg.Cluster.NodeName,
 		Snapshot:   m.nodes.Snapshot,
 		LeftOut:    m.files.LeftOut,
@@ -178,9 +178,9 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 		Started:    time.Now(),
 		Identity:   s.identity,
 		Components: s.metrics,
-		Registry:   func() why.Registry { return m.member },
+		Registry:   func() health.Registry { return m.member },
 		Revoke:     func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
-		Forget: func(ctx context.Context, name string) (outcome why.Outcome, err error) {
+		Forget: func(ctx context.Context, name string) (outcome health.Outcome, err error) {
 			err = m.holdings.Forget(ctx, func() (err error) {
 				outcome, err = s.forgetWorker(ctx, m, name)
 				return err
@@ -193,13 +193,13 @@ func (s *roleRunner) masterWhy(r *role) *why.Master {
 }
 
 // forgetWorker deletes the records of a node that isn't connected.
-func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name string) (why.Outcome, error) {
+func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name string) (health.Outcome, error) {
 	outcome, err := s.files.roster.Forget(ctx, m.member, m.files, name)
-	if err != nil || outcome == why.StillConnected {
+	if err != nil || outcome == health.StillConnected {
 		return outcome, err
 	}
 	if known, err := m.sharedKey.Forget(ctx, name); known { // also a worker that only an earlier master has seen
-		return why.Forgotten, err
+		return health.Forgotten, err
 	}
 	return outcome, nil
 }
@@ -243,7 +243,7 @@ func (m *masterRole) workers() []nodeinfo.Snapshot {
 
 // workersFiles implements functions.Files.
 type workersFiles struct {
-	*integrity.Master
+	*filesync.Master
 	role *masterRole
 }
 

@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/agents/db/census"
+	"testudo/internal/agents/db/agentstatus"
 	"testudo/internal/agents/db/reconcile"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/alerts/alertindex"
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/input/agentless"
 	"testudo/internal/analysis/input/localfile"
@@ -24,13 +24,13 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/feature/haproxy"
 	"testudo/internal/installation/config"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
@@ -64,10 +64,10 @@ var metricsUnserved = status.Declaration{
 func NewRegistry(name, role string) *status.Registry {
 	r := status.NewRegistry("testudo")
 	r.Declare(
-		nodeMetrics, session.Metrics, member.Metrics, integrity.Metrics, keysync.Metrics,
+		nodeMetrics, session.Metrics, member.Metrics, filesync.Metrics, keysync.Metrics,
 		dapi.Metrics, auth.Metrics, localsock.Metrics,
-		journal.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
-		agentdb.Metrics, wdb.Metrics, census.Metrics, reconcile.Metrics, groups.Metrics,
+		alertwriter.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
+		agentdb.Metrics, wdb.Metrics, agentstatus.Metrics, reconcile.Metrics, groups.Metrics,
 		registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
 		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics,
 	)
@@ -85,7 +85,9 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.run("survey", functions.survey.Run)
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
-	s.show(snapshotOf("", func() report.Vitals { return report.Vitals{Home: b.cfg.Home, Ready: ready, Identity: b.identity} }))
+	s.show(snapshotOf("", func() statusview.Vitals {
+		return statusview.Vitals{Home: b.cfg.Home, Ready: ready, Identity: b.identity}
+	}))
 	export.SampleLocks(b.cfg.Testudo.Metrics.Profiles)
 	owns := func(c *config.Config) []any { return []any{&c.Testudo.Metrics.Profiles} }
 	s.applies("profiles", owns, func(_ context.Context, next *config.Config) error {

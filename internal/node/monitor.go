@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"testudo/internal/agents/db/census"
+	"testudo/internal/agents/db/agentstatus"
 	"testudo/internal/agents/monitor"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -29,7 +29,7 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 		Report:      b.cfg.Monitor.Report,
 		Term:        roles.term,
 		Timeout:     b.cfg.Agents.DisconnectionTime,
-		Grace:       census.Grace(b.cfg.Agents.DisconnectionTime),
+		Grace:       agentstatus.Grace(b.cfg.Agents.DisconnectionTime),
 		AlertAfter:  b.cfg.Agents.DisconnectionAlertTime,
 		RemoveAfter: time.Duration(b.cfg.Monitor.DeleteOld) * time.Minute,
 		Remove:      monitor.RemoveThrough(b.cfg.Home),

@@ -32,7 +32,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
@@ -50,7 +50,7 @@ type Options struct {
 	Lock    *home.DirLock    // the caller's lock file, which the node restores if deleted; may be nil
 	// SteppedAside lists the services that the node must treat as external, because
 	// another process has taken over their socket since this process started.
-	SteppedAside []*upkeep.TakenError
+	SteppedAside []*selfrepair.TakenError
 	// Restart is called when the API or an operator asks for a restart, with the new configuration and
 	// its warnings. It must end the context of Run, and build a new node afterwards. If
 	// it is nil, the node logs such a request as an error.
@@ -346,7 +346,7 @@ func (n *instance) provided() (all []config.Service) {
 }
 
 // sockets returns the local sockets that the node serves now.
-func (n *instance) sockets() (all []upkeep.Socket) {
+func (n *instance) sockets() (all []selfrepair.Socket) {
 	for _, s := range n.withParts() {
 		for _, list := range s.sockets {
 			all = append(all, list()...)
@@ -378,7 +378,7 @@ func (n *instance) Run(ctx context.Context) error {
 	n.stopWanted = ctx.Done()
 	err := n.group.Run(ctx)
 	_, restarting := n.restarts.Progress()
-	if _, goesOn := errors.AsType[*upkeep.TakenError](err); !goesOn && !restarting {
+	if _, goesOn := errors.AsType[*selfrepair.TakenError](err); !goesOn && !restarting {
 		_ = sdnotify.Stopping() // ignore the error: the node is stopping anyway
 	}
 	return err

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/node/preflight"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/credential"
@@ -149,12 +149,12 @@ func (s *notifications) use(cfg *config.Config) error {
 // Destinations returns the destinations of alerts that a node with the configuration cfg has
 // in its home. It changes nothing, so commands may call it while a node runs.
 func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, error) {
-	choice, err := release.Choose(cfg.Home, cfg.Testudo.Version)
+	choice, err := wazuhversion.Choose(cfg.Home, cfg.Testudo.Version)
 	if err != nil {
 		return nil, err
 	}
 	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler)})
-	b.home, b.releases = home, releases{presented: release.NewCurrent(choice.Presented), stored: release.NewCurrent(choice.Stored())}
+	b.home, b.releases = home, releases{presented: wazuhversion.NewCurrent(choice.Presented), stored: wazuhversion.NewCurrent(choice.Stored())}
 	all, _, err := allDestinations(b, cfg, nil)
 	return all, err
 }

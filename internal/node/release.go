@@ -5,20 +5,20 @@ import (
 	"fmt"
 
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // releases holds the Wazuh releases that the node behaves like. presented and stored can
 // change while the node runs, but stored never decreases.
 type releases struct {
-	presented *release.Current // the release that other nodes, agents and clients see
-	stored    *release.Current // the release that determines the formats of the node's databases and sockets
-	chooser   *release.Chooser // updates presented and stored
+	presented *wazuhversion.Current // the release that other nodes, agents and clients see
+	stored    *wazuhversion.Current // the release that determines the formats of the node's databases and sockets
+	chooser   *wazuhversion.Chooser // updates presented and stored
 }
 
 // chooseReleases sets b.releases from the setting "version" and the state of the home.
 func (b *base) chooseReleases() error {
-	c, err := release.NewChooser(release.ChooserConfig{
+	c, err := wazuhversion.NewChooser(wazuhversion.ChooserConfig{
 		Home: b.cfg.Home, Setting: b.cfg.Testudo.Version, Worker: b.cfg.WorkerName(), Log: b.log,
 	})
 	if err == nil {
@@ -30,15 +30,15 @@ func (b *base) chooseReleases() error {
 // homeRelease returns the Wazuh release that the installation's ruleset, integrations and
 // users come from. This is the installed release if there is one, and otherwise
 // releases.stored.
-func (b *base) homeRelease() *release.Current {
-	if b.cfg.Installed != (release.Release{}) {
+func (b *base) homeRelease() *wazuhversion.Current {
+	if b.cfg.Installed != (wazuhversion.Release{}) {
 		return b.cfg.HomeRelease()
 	}
 	return b.releases.stored
 }
 
 // versionKey is the key in the table ledger.Cluster that holds the last master's version. A
-// missing record means release.Baseline.
+// missing record means wazuhversion.Baseline.
 const versionKey = "version"
 
 // masterVersion makes an elected master adopt the cluster's version from the ledger,
@@ -51,14 +51,14 @@ func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) erro
 		return nil
 	}
 	record, _ := lease.Get(ledger.Cluster, versionKey)
-	last, err := release.Parse(string(record.Value))
-	if err != nil && ledger.IsImported(lease, ledger.Keys) && s.releases.chooser.Choice().Source == release.FromNewHome {
-		last, err = release.Baseline, nil // this home is new but the cluster isn't, so the missing record means Baseline
+	last, err := wazuhversion.Parse(string(record.Value))
+	if err != nil && ledger.IsImported(lease, ledger.Keys) && s.releases.chooser.Choice().Source == wazuhversion.FromNewHome {
+		last, err = wazuhversion.Baseline, nil // this home is new but the cluster isn't, so the missing record means Baseline
 	}
 	switch own := s.releases.presented.Get(); {
 	case err == nil && s.releases.chooser.IsAuto():
-		s.releases.chooser.Learn(last, release.FromElection)
-	case err == nil && own != last, err != nil && own != release.Baseline:
+		s.releases.chooser.Learn(last, wazuhversion.FromElection)
+	case err == nil && own != last, err != nil && own != wazuhversion.Baseline:
 		return commitVersion(lease)(ctx, own)
 	}
 	return nil
@@ -66,11 +66,11 @@ func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) erro
 
 // commitVersion returns the function that writes the cluster's version to the ledger, or nil
 // for a master without a ledger.
-func commitVersion(lease ledger.Lease) func(context.Context, release.Release) error {
+func commitVersion(lease ledger.Lease) func(context.Context, wazuhversion.Release) error {
 	if lease == nil {
 		return nil
 	}
-	return func(ctx context.Context, r release.Release) error {
+	return func(ctx context.Context, r wazuhversion.Release) error {
 		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, versionKey, []byte(r.String()))); err != nil {
 			return fmt.Errorf("replicate version %s: %w", r, err)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 )
@@ -21,7 +21,7 @@ func TestRelease_SpreadsWithoutARestart(t *testing.T) {
 	t.Parallel()
 	s := site{t, freeport.New(t), check.NewLog()}
 	existing := s.home("m", config.Master)
-	s.must(os.Remove(filepath.Join(existing.Home, release.FirstPath)))
+	s.must(os.Remove(filepath.Join(existing.Home, wazuhversion.FirstPath)))
 	master, _ := s.start(existing)
 	c := s.home("follower", config.Worker)
 	s.must(os.MkdirAll(filepath.Join(c.Home, "bin"), 0o750))
@@ -76,7 +76,7 @@ func TestRelease_OfANewCluster(t *testing.T) {
 	old, _ := s.start(c)
 
 	for _, n := range []*instance{master, follower} {
-		check.Eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == release.Newest })
+		check.Eventually(t, "the node stores the newest formats", func() bool { return n.releases.stored.Get() == wazuhversion.Newest })
 	}
 	s.must(os.WriteFile(filepath.Join(master.cfg.Home, "etc/lists/hosts"), []byte("a:b\n"), 0o640))
 	check.Eventually(t, "the older worker has the file", func() bool {

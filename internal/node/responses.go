@@ -12,8 +12,8 @@ import (
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/call/result"
-	"testudo/internal/api/web/guard"
-	"testudo/internal/node/report"
+	"testudo/internal/api/web/workerguard"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
@@ -47,7 +47,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	s.warnOfFailures(b, responsesNotSent, "Active responses couldn't be sent", func() uint64 {
 		return r.Stats().Failed
 	})
-	s.show(snapshotOf("responses", func() report.Responses { return report.Responses{Stats: r.Stats()} }))
+	s.show(snapshotOf("responses", func() statusview.Responses { return statusview.Responses{Stats: r.Stats()} }))
 	return r
 }
 
@@ -61,7 +61,7 @@ func (s *analysis) relays(b *base, c response.Command) bool {
 
 // relayResponse sends an active response to an agent that is connected to another node.
 func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
-	request, err := guard.ResponseRequest(c)
+	request, err := workerguard.ResponseRequest(c)
 	if err != nil {
 		return err
 	}

@@ -14,18 +14,18 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/feedsync"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 )
@@ -58,7 +58,7 @@ type role struct {
 	requests  requests
 	commands  localsock.Commands
 	nodeNames func(context.Context) ([]string, error) // returns the names of the master and the connected workers
-	survey    *survey.Service
+	survey    *clusterview.Service
 	hosts     fleetapi.Hosts
 	section   func() *config.Cluster
 
@@ -115,7 +115,7 @@ type roleRunner struct {
 	roleParts
 	roles         *roleSwitch
 	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
-	lostMaster    atomic.Bool              // see alarm.Takeover.SawLoss
+	lostMaster    atomic.Bool              // see healthalert.Takeover.SawLoss
 	// runRoles is the task that runs the first role and any later ones. A test may replace it
 	// before the node runs.
 	runRoles func(ctx context.Context, first *role) error
@@ -131,7 +131,7 @@ type roleParts struct {
 	functions *apiFunctions
 	sightings *sightingQueue
 	logins    *loginQueue
-	senders   senders.Node
+	senders   ingesttoken.Node
 	feeds     *feedsync.Store
 	backups   *dailybackup.Keeper // may be nil
 
@@ -140,7 +140,7 @@ type roleParts struct {
 	agentPort    balance.Node                                     // drains this node and counts its agents
 	sampleAgents drops.Sampler                                    // asks this node's agents for their settings
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
-	relays       func(response.Command) bool                      // see guard.Config
+	relays       func(response.Command) bool                      // see workerguard.Config
 	submit       func(ctx context.Context, event []byte) error    // passes an event to the analysis
 	setRevoked   func(bool)                                       // see readiness.Gate.SetRevoked
 	showCommands func(*role)                                      // gives the local socket the commands of a new role
@@ -245,33 +245,33 @@ func (s *roleRunner) closeRole(r *role) {
 // role.
 func (s *roleRunner) showRole() {
 	latest := s.roles.latest
-	s.show(snapshotOf("", func() report.Identity {
-		return report.Identity{
+	s.show(snapshotOf("", func() statusview.Identity {
+		return statusview.Identity{
 			Node: s.cfg.Cluster.NodeName, Role: string(latest().name), Version: s.releases.presented.Get().String(),
-			Ready: s.isReady(), Auth: why.AuthOf(s.identity.Has()), TurnsAway: s.whyTurnsAway(),
+			Ready: s.isReady(), Auth: health.AuthOf(s.identity.Has()), TurnsAway: s.whyTurnsAway(),
 		}
 	}))
-	s.show(snapshotOf("", func() why.VersionSnapshot {
+	s.show(snapshotOf("", func() health.VersionSnapshot {
 		if m := latest().master; m != nil {
-			return why.Version(s.releases.chooser, m.member)
+			return health.Version(s.releases.chooser, m.member)
 		}
-		return why.Version(s.releases.chooser, nil)
+		return health.Version(s.releases.chooser, nil)
 	}))
-	s.show(snapshotOf("", func() report.Master {
+	s.show(snapshotOf("", func() statusview.Master {
 		if m := latest().master; m != nil {
-			return report.MasterOf(m.files.Files(), m.workers(), m.haproxy)
+			return statusview.MasterOf(m.files.Files(), m.workers(), m.haproxy)
 		}
-		return report.Master{}
+		return statusview.Master{}
 	}))
 	s.show(snapshotOf("", func() status.Measurer {
 		if m := latest().master; m != nil {
-			return why.LostNodes(m.member)
+			return health.LostNodes(m.member)
 		}
 		return nil
 	}))
 	s.show(snapshotOf("connected_to_master_since", func() *time.Time {
 		if w := latest().worker; w != nil {
-			return report.OptionalTime(w.member.Connected())
+			return statusview.OptionalTime(w.member.Connected())
 		}
 		return nil
 	}))

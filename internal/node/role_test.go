@@ -19,7 +19,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -293,7 +293,7 @@ func TestRoles_StopWithADeadPeer(t *testing.T) {
 			}()
 			<-entered
 			n.stopRole()
-			if err := <-failed; !fault.Has(err, fault.MasterChanged) {
+			if err := <-failed; !errcode.Has(err, errcode.MasterChanged) {
 				t.Errorf("the request under way: %v", err)
 			}
 		})

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -26,7 +26,9 @@ func TestRoleSwitch_EnrolmentWaitsForTheNodesOwnTakeover(t *testing.T) {
 			var s roleSwitch
 			standby, master := emptyRole(config.Worker), emptyRole(config.Master)
 			standby.registrar = registrar.NewWorker(registrar.WorkerConfig{
-				Ask: func(context.Context, string, []byte) ([]byte, error) { return nil, fault.New(fault.NotConnected, nil) },
+				Ask: func(context.Context, string, []byte) ([]byte, error) {
+					return nil, errcode.New(errcode.NotConnected, nil)
+				},
 			})
 			master.registrar = willingRegistrar{}
 			s.publish(standby)
@@ -48,7 +50,9 @@ func TestRoleSwitch_EnrolmentEndsAlthoughRolesKeepChanging(t *testing.T) {
 			for ctx.Err() == nil {
 				r := emptyRole(config.Worker)
 				r.registrar = registrar.NewWorker(registrar.WorkerConfig{
-					Ask: func(context.Context, string, []byte) ([]byte, error) { return nil, fault.New(fault.NotConnected, nil) },
+					Ask: func(context.Context, string, []byte) ([]byte, error) {
+						return nil, errcode.New(errcode.NotConnected, nil)
+					},
 				})
 				s.publish(r)
 				lifecycle.Sleep(ctx, time.Second/2)

@@ -6,10 +6,10 @@ import (
 
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file holds the calls that listeners and services make to the current role. If the
@@ -20,7 +20,7 @@ import (
 func (s *roleSwitch) Call(ctx context.Context, request *dapi.Request) (answer dapi.Answer) {
 	ctx, call, err := s.enter(ctx)
 	if err != nil {
-		answer.Err = fault.From(err)
+		answer.Err = errcode.From(err)
 		return answer
 	}
 	defer call.done()
@@ -140,17 +140,17 @@ func (s *roleSwitch) connectedWorkers() []member.Member {
 	return nil
 }
 
-// Cluster implements page.Survey.
-func (s *roleSwitch) Cluster(ctx context.Context) (*survey.Cluster, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) (*survey.Cluster, error) { return r.survey.Cluster(ctx) })
+// Cluster implements webui.Survey.
+func (s *roleSwitch) Cluster(ctx context.Context) (*clusterview.Cluster, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) (*clusterview.Cluster, error) { return r.survey.Cluster(ctx) })
 }
 
-// Files implements page.Survey.
-func (s *roleSwitch) Files(ctx context.Context, q survey.FileQuery, basic bool) (survey.Files, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) (survey.Files, error) { return r.survey.Files(ctx, q, basic) })
+// Files implements webui.Survey.
+func (s *roleSwitch) Files(ctx context.Context, q clusterview.FileQuery, basic bool) (clusterview.Files, error) {
+	return withRole(ctx, s, func(ctx context.Context, r *role) (clusterview.Files, error) { return r.survey.Files(ctx, q, basic) })
 }
 
-// Log implements page.Survey.
+// Log implements webui.Survey.
 func (s *roleSwitch) Log(ctx context.Context, node, about string) ([]string, error) {
 	return withRole(ctx, s, func(ctx context.Context, r *role) ([]string, error) { return r.survey.Log(ctx, node, about) })
 }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lifecycle"
@@ -58,7 +58,7 @@ func (c *clients) repeat(request func(ctx context.Context, i int) error) {
 }
 
 func canRepeat(err error) bool {
-	return fault.Has(err, fault.MasterChanged) || fault.Has(err, fault.NotConnected) ||
+	return errcode.Has(err, errcode.MasterChanged) || errcode.Has(err, errcode.NotConnected) ||
 		strings.Contains(err.Error(), enrolment.NoMaster().Text) ||
 		strings.Contains(err.Error(), enrolment.Refused(enrolment.CodeSuperseded).Text) ||
 		strings.Contains(err.Error(), enrolment.Refused(enrolment.CodeMasterChanged).Text)

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/wakeup"
 )
@@ -17,7 +17,7 @@ const roleWait = 2 * time.Second
 
 // errRoleChanged returns the error for a call that timed out waiting for a role, or whose
 // role ended during the call.
-func errRoleChanged() *fault.Error { return fault.From(ledger.ErrDeposed) }
+func errRoleChanged() *errcode.Error { return errcode.From(ledger.ErrDeposed) }
 
 // roleSwitch routes calls from the node's long-lived services to the current role. The zero
 // value has no role. It is safe for concurrent use.

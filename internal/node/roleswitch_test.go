@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func emptyRole(name config.Role) *role {
@@ -33,7 +33,7 @@ func TestRoleSwitch_CallBetweenRoles(t *testing.T) {
 				s.withdraw(first)
 				defer time.AfterFunc(tc.gap, func() { s.publish(emptyRole(config.Worker)) }).Stop()
 				got, err := withRole(t.Context(), &s, func(_ context.Context, r *role) (config.Role, error) { return r.name, nil })
-				if got != tc.want || fault.Has(err, fault.MasterChanged) != (tc.want == "") {
+				if got != tc.want || errcode.Has(err, errcode.MasterChanged) != (tc.want == "") {
 					t.Errorf("got %q, %v", got, err)
 				}
 				if _, call := s.reenter(t.Context(), first); call != nil {

@@ -11,11 +11,11 @@ import (
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/inbox"
-	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
 )
 
@@ -68,12 +68,12 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 			}
 			return analysis().Pending(since, until, visible)
 		},
-		RetentionDays: func(archives bool) int { return grace.DaysInForce(b.current(), archives) },
+		RetentionDays: func(archives bool) int { return retentiondelay.DaysInForce(b.current(), archives) },
 	})
 	s.onClose(s.alerts.Close)
 
-	alertDays := func() int { return grace.DaysInForce(b.current(), false) }
-	s.shelf = holdings.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
+	alertDays := func() int { return retentiondelay.DaysInForce(b.current(), false) }
+	s.shelf = alertcoverage.NewShelf(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
 	s.shelf.UseNotifier(b.notifier)
 	if analyses {
 		s.shelf.Spool = func() (time.Duration, time.Time) {
@@ -103,7 +103,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.Lease) {
 	m := r.master
 	s.functions.bucket.Recheck()
-	m.holdings = holdings.OpenMaster(ctx, holdings.MasterConfig{
+	m.holdings = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
 		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Lease: lease,
 		Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
@@ -124,7 +124,7 @@ func (s *roleRunner) masterInbox(r *role, lease ledger.Lease) {
 			if s.current().Testudo.Retention.MaxSize.IsSet() { // it can delete any past day
 				return 1
 			}
-			return grace.DaysInForce(s.current(), false)
+			return retentiondelay.DaysInForce(s.current(), false)
 		},
 		OldestAlert: func(ctx context.Context) time.Time {
 			everywhere := alertapi.ClusterConfig{

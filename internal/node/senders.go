@@ -5,19 +5,19 @@ import (
 	"errors"
 
 	"testudo/internal/analysis/input/httpinput"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/ledger"
 )
 
 // newSenders opens this node's copy of the senders' tokens.
-func newSenders(b *base, counts func() map[string]httpinput.Counts) senders.Node {
-	return senders.Node{Table: senders.Open(b.home, b.health), Counts: counts, Log: b.taskLog("Senders")}
+func newSenders(b *base, counts func() map[string]httpinput.Counts) ingesttoken.Node {
+	return ingesttoken.Node{Table: ingesttoken.Open(b.home, b.health), Counts: counts, Log: b.taskLog("Senders")}
 }
 
 // masterSenders builds the master's end of the exchange of the senders' tokens.
 func (s *roleRunner) masterSenders(ctx context.Context, r *role, lease ledger.Lease) (err error) {
 	m := r.master
-	m.senders, err = senders.NewMaster(ctx, senders.MasterConfig{
+	m.senders, err = ingesttoken.NewMaster(ctx, ingesttoken.MasterConfig{
 		Node:     s.senders,
 		Name:     s.cfg.Cluster.NodeName,
 		Lease:    lease,
@@ -35,7 +35,7 @@ type httpInput struct {
 	input *httpinput.Input
 }
 
-func newHTTPInput(b *base, tokens *senders.Table, to *analysis, gate *startGate) *httpInput {
+func newHTTPInput(b *base, tokens *ingesttoken.Table, to *analysis, gate *startGate) *httpInput {
 	identify := func(ctx context.Context, token string) (httpinput.Sender, error) {
 		if gate.IsRevoked() { // it no longer learns of removed tokens, and no search finds its alerts
 			return httpinput.Sender{}, errors.New("this node has left its cluster; send to another node")

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/status"
 )
 
@@ -21,7 +21,7 @@ import (
 // them with b.metrics.Declare.
 type service struct {
 	tasks    []task // start in order, stop in reverse
-	sockets  []func() []upkeep.Socket
+	sockets  []func() []selfrepair.Socket
 	status   []snapshot
 	provides []config.Service
 	appliers []applier

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 )
@@ -75,7 +75,7 @@ func (n *instance) storeConf(ctx context.Context, text []byte, write func() erro
 		err = r.worker.settings.Upload(ctx, text, write)
 	}
 	if errors.Is(err, settings.ErrRefused) {
-		return fault.Wrap(fault.InvalidConfig, err.Error(), err)
+		return errcode.Wrap(errcode.InvalidConfig, err.Error(), err)
 	}
 	return err
 }

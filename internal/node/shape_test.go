@@ -22,7 +22,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/long"
@@ -68,10 +68,10 @@ func TestNew_Shape(t *testing.T) {
 			fmt.Fprintf(&got, "== %s: %s\n%s", role, name, text)
 		}
 		add("all external", h.record(choices(config.External, "")))
-		var taken []*upkeep.TakenError
+		var taken []*selfrepair.TakenError
 		for _, s := range config.Services() {
 			add(keyOf(s)+" external", h.record(choices(config.Embedded, keyOf(s))))
-			taken = append(taken, &upkeep.TakenError{Service: s.Setting(), Daemon: s.Daemon()})
+			taken = append(taken, &selfrepair.TakenError{Service: s.Setting(), Daemon: s.Daemon()})
 		}
 		add("stepped aside from all", h.record("", taken...))
 		add("other processes serve the sockets of events and responses", h.recordBeside("queue/sockets/queue", "queue/alerts/execq"))
@@ -173,7 +173,7 @@ func (h shapeHome) recordBeside(sockets ...string) []string {
 var portNumber = regexp.MustCompile(`:\d+$`)
 
 // record builds and closes a node, and returns one line for each fact about it.
-func (h shapeHome) record(settings string, steppedAside ...*upkeep.TakenError) (lines []string) {
+func (h shapeHome) record(settings string, steppedAside ...*selfrepair.TakenError) (lines []string) {
 	h.write(layout.Settings, settings+"metrics: {address: ''}\nenrolment: {address: 127.0.0.1}\n")
 	c, problems := config.Load(config.LoadOptions{Home: h.dir})
 	h.must(config.Error(problems))
@@ -231,7 +231,7 @@ func (h shapeHome) pidFiles() (daemons []string) {
 	return daemons
 }
 
-func (h shapeHome) sockets(all []upkeep.Socket) (lines []string) {
+func (h shapeHome) sockets(all []selfrepair.Socket) (lines []string) {
 	for _, s := range all {
 		lines = append(lines, fmt.Sprintf("%s daemon=%s service=%s yields=%t", strings.TrimPrefix(s.Path(), h.dir+"/"), s.Daemon, s.Service, s.Yields))
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	analyser "testudo/internal/analysis/service"
-	"testudo/internal/cluster/exchange/sightings"
+	"testudo/internal/cluster/exchange/correlation"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 )
@@ -14,7 +14,7 @@ import (
 // sightingQueue passes this node's events to the master, for frequency rules that count over
 // the cluster. It outlives roles, so that a change of role loses no events.
 type sightingQueue struct {
-	queue    *sightings.Worker
+	queue    *correlation.Worker
 	isWorker func() bool
 	analyser func() *analyser.Service
 	sharing  sync.RWMutex // keeps an event from entering queue after a new master has drained it
@@ -25,7 +25,7 @@ func newSightingQueue(b *base, analyser func() *analyser.Service) *sightingQueue
 	if !b.cfg.Testudo.Correlation.Cluster || !b.plan.Embeds(config.AnalysisService) {
 		return nil
 	}
-	return &sightingQueue{queue: sightings.NewWorker(b.health, b.log), isWorker: b.isWorker, analyser: analyser}
+	return &sightingQueue{queue: correlation.NewWorker(b.health, b.log), isWorker: b.isWorker, analyser: analyser}
 }
 
 // share passes one of this node's events to the master, which may be this node.
@@ -62,7 +62,7 @@ func (q *sightingQueue) masterEnd() []member.Exchange {
 	if len(unsent) > 0 {
 		_ = q.analyser().CountSightings(unsent, 0) // fails only while the node stops
 	}
-	return []member.Exchange{sightings.NewMaster(func(records [][]byte, skew time.Duration) error {
+	return []member.Exchange{correlation.NewMaster(func(records [][]byte, skew time.Duration) error {
 		return q.analyser().CountSightings(records, skew)
 	})}
 }

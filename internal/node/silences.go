@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/api/functions/editapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -77,7 +77,7 @@ func (s silenceSweeper) sweep(ctx context.Context) (next time.Time, failure erro
 		case err == nil:
 			deleted = append(deleted, silence.Path)
 			s.log.Info("Deleted an expired silence.", slog.String("file", silence.Path), slog.Int("rule", silence.Rule))
-		case !fault.Has(err, fault.FileChanged):
+		case !errcode.Has(err, errcode.FileChanged):
 			failure = errors.Join(failure, err)
 		}
 	}

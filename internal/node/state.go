@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
@@ -102,8 +102,8 @@ func (n *instance) alertSearch() *alertsearch.Service { return n.http.alerts }
 func (n *instance) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
 // vitals returns the data about this node that the operators' page shows.
-func (n *instance) vitals() survey.Vitals {
-	v := survey.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
+func (n *instance) vitals() clusterview.Vitals {
+	v := clusterview.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
 	v.DiskDays = n.checks.Forecast().Days
 	v.Destinations = n.notify.pool.Status()
 	if port := n.listen.portStatus(); port != nil {
@@ -116,9 +116,9 @@ func (n *instance) vitals() survey.Vitals {
 	}
 	if n.analysis.analyser != nil {
 		state := n.analysis.analyser.Ruleset()
-		v.Ruleset = &survey.Ruleset{Rules: state.Rules, Sigma: state.Sigma, SigmaLeftOut: state.LeftOut, Loaded: state.Loaded}
+		v.Ruleset = &clusterview.Ruleset{Rules: state.Rules, Sigma: state.Sigma, SigmaLeftOut: state.LeftOut, Loaded: state.Loaded}
 		if p := state.Fault; p != nil {
-			v.Ruleset.Fault = &survey.Fault{Line: p.Line, Reason: p.Message()}
+			v.Ruleset.Fault = &clusterview.Fault{Line: p.Line, Reason: p.Message()}
 			if p.File != "" {
 				v.Ruleset.Fault.Path = ruleset.HomePath(n.cfg.Home, p.File)
 			}

@@ -10,21 +10,21 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
 )
 
 // statusPage is the part of /status that the tests read.
 type statusPage struct {
-	report.Identity
-	report.Master
-	Connected  time.Time         `json:"connected_to_master_since"`
-	Local      *localsock.Stats  `json:"local_socket"`
-	Enrolment  *report.Enrolment `json:"enrolment"`
-	Listener   *report.Listener  `json:"listener"`
-	Analysis   *report.Analysis  `json:"analysis"`
-	Conditions status.Conditions `json:"conditions"`
+	statusview.Identity
+	statusview.Master
+	Connected  time.Time             `json:"connected_to_master_since"`
+	Local      *localsock.Stats      `json:"local_socket"`
+	Enrolment  *statusview.Enrolment `json:"enrolment"`
+	Listener   *statusview.Listener  `json:"listener"`
+	Analysis   *statusview.Analysis  `json:"analysis"`
+	Conditions status.Conditions     `json:"conditions"`
 }
 
 func statusOf(t *testing.T, n *instance) (page statusPage) {

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/agenttable"
-	"testudo/internal/agents/db/stay"
+	"testudo/internal/agents/db/datamove"
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/request"
@@ -21,7 +21,7 @@ import (
 
 // stays connects the keeper of agents' stays with the listener, the analysis and the current role.
 type stays struct {
-	keeper *stay.Keeper
+	keeper *datamove.Keeper
 	store  *agentdb.Store
 	ask    atomic.Pointer[askNodes] // of the current role
 
@@ -41,7 +41,7 @@ func (db *database) keepStays(b *base) {
 	}
 	s := &stays{store: db.store}
 	name := b.cfg.Cluster.NodeName
-	s.keeper = stay.Open(stay.Config{
+	s.keeper = datamove.Open(datamove.Config{
 		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Log: b.taskLog("Database"),
 		Registered: func(id agent.ID) bool { return db.store.Has(id) || b.mayHaveKey(id) },
 		WasHere: func(ctx context.Context, id agent.ID) (was bool) {
@@ -108,16 +108,16 @@ func (s *stays) askNodes(ctx context.Context, q agentdata.Question) (agentdata.R
 	return (*ask)(ctx, q)
 }
 
-// AskAll implements stay.Cluster.
-func (s *stays) AskAll(ctx context.Context, payload []byte) stay.Roll {
+// AskAll implements datamove.Cluster.
+func (s *stays) AskAll(ctx context.Context, payload []byte) datamove.Roll {
 	roll, err := s.askNodes(ctx, agentdata.Question{Request: payload})
 	if err != nil {
-		return stay.Roll{Absent: true}
+		return datamove.Roll{Absent: true}
 	}
-	return stay.Roll(roll)
+	return datamove.Roll(roll)
 }
 
-// Ask implements stay.Cluster.
+// Ask implements datamove.Cluster.
 func (s *stays) Ask(ctx context.Context, node string, payload []byte) ([]byte, error) {
 	roll, err := s.askNodes(ctx, agentdata.Question{Node: node, Request: payload})
 	return roll.Replies[node], err
@@ -126,40 +126,40 @@ func (s *stays) Ask(ctx context.Context, node string, payload []byte) ([]byte, e
 // arrived implements listener.Config.Arrived.
 func (s *stays) arrived(text string, first envelope.Counter, before listener.Stay) {
 	if id, err := agent.ParseID(text); err == nil && id != agent.Manager {
-		s.keeper.Arrive(id, first.Number(), first.IsEarly(), stay.Line(before))
+		s.keeper.Arrive(id, first.Number(), first.IsEarly(), datamove.Line(before))
 	}
 }
 
-// Line implements stay.Agents.
-func (s *stays) Line(id agent.ID) stay.Line {
+// Line implements datamove.Agents.
+func (s *stays) Line(id agent.ID) datamove.Line {
 	if s.listener == nil { // the node has failed to start
-		return stay.Line{}
+		return datamove.Line{}
 	}
-	return stay.Line(s.listener.Stay(id.String()))
+	return datamove.Line(s.listener.Stay(id.String()))
 }
 
-// Send implements stay.Agents.
+// Send implements datamove.Agents.
 func (s *stays) Send(id agent.ID, command string) {
 	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data stays in doubt without a reply
 }
 
-// Request implements stay.Agents.
+// Request implements datamove.Agents.
 func (s *stays) Request(ctx context.Context, id agent.ID, text string) ([]byte, error) {
 	return s.requests.AskQuietly(ctx, id.String(), []byte(text))
 }
 
-// HasEventsOf implements stay.Analysis.
+// HasEventsOf implements datamove.Analysis.
 func (s *stays) HasEventsOf(id agent.ID) bool { return s.analyser.HasEventsOf(id.String()) }
 
-// Memory implements stay.Analysis.
-func (s *stays) Memory(id agent.ID) (stay.Memory, error) {
+// Memory implements datamove.Analysis.
+func (s *stays) Memory(id agent.ID) (datamove.Memory, error) {
 	name, _, _ := s.store.Registration(id)
 	logs, err := s.analyser.LastLogs(name)
-	return stay.Memory{Logs: logs, Hosts: s.hosts.ScannedBy(id.String())}, err
+	return datamove.Memory{Logs: logs, Hosts: s.hosts.ScannedBy(id.String())}, err
 }
 
-// SetMemory implements stay.Analysis.
-func (s *stays) SetMemory(id agent.ID, m stay.Memory) error {
+// SetMemory implements datamove.Analysis.
+func (s *stays) SetMemory(id agent.ID, m datamove.Memory) error {
 	name, _, _ := s.store.Registration(id)
 	return errors.Join(s.analyser.SetLastLogs(name, m.Logs), s.hosts.Adopt(id.String(), m.Hosts))
 }

@@ -6,16 +6,16 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/unixsock"
 )
 
 // newUpkeep writes the pid files and builds two tasks. One restores deleted pid files,
 // sockets and directories. The other detects Wazuh daemons that start or stop.
-func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, sockets func() []upkeep.Socket) (*service, error) {
+func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, sockets func() []selfrepair.Socket) (*service, error) {
 	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided())
-	keeper := upkeep.New(upkeep.Config{
+	keeper := selfrepair.New(selfrepair.Config{
 		Home:      b.home,
 		Lock:      b.options.Lock,
 		Daemons:   daemons,
@@ -53,9 +53,9 @@ func (s *service) keep(of config.Service, sockets ...unixsock.Named) {
 
 // keepChanging is like keep, for a list of sockets that changes while the node runs.
 func (s *service) keepChanging(of config.Service, list func() []unixsock.Named) {
-	s.sockets = append(s.sockets, func() (all []upkeep.Socket) {
+	s.sockets = append(s.sockets, func() (all []selfrepair.Socket) {
 		for _, socket := range list() {
-			all = append(all, upkeep.Socket{Named: socket, Daemon: of.Daemon(), Service: of.Setting()})
+			all = append(all, selfrepair.Socket{Named: socket, Daemon: of.Daemon(), Service: of.Setting()})
 		}
 		return all
 	})
@@ -65,7 +65,7 @@ func (s *service) keepChanging(of config.Service, list func() []unixsock.Named) 
 // whatever services.socket_taken says. daemon is the Wazuh daemon that normally serves the
 // socket.
 func (s *service) keepMinor(daemon string, socket unixsock.Named) {
-	s.sockets = append(s.sockets, func() []upkeep.Socket { return []upkeep.Socket{{Named: socket, Daemon: daemon}} })
+	s.sockets = append(s.sockets, func() []selfrepair.Socket { return []selfrepair.Socket{{Named: socket, Daemon: daemon}} })
 }
 
 // serveRequests opens the socket at path, which is relative to the home, and adds the task

@@ -17,18 +17,18 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/exchange/filesync"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/keysync"
-	"testudo/internal/cluster/exchange/rollcall"
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/exchange/settings"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/feature/filecheck"
-	"testudo/internal/feature/holdings"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/files/bundle"
 	"testudo/internal/files/manifest"
@@ -41,7 +41,7 @@ import (
 
 // workerRole holds the parts that only a worker has. masterRole holds their counterparts.
 type workerRole struct {
-	files       *integrity.Worker
+	files       *filesync.Worker
 	keySync     *keysync.Worker // nil if cluster.json leaves out client.keys
 	settings    *settings.Worker
 	keys        *keystore.Local // nil if enrolment is external
@@ -50,14 +50,14 @@ type workerRole struct {
 	enrolments  *sendsync.Watch  // sends enrolment requests to the master
 	groups      *control.WorkerGroups
 	memberships *agentgroups.Worker
-	reasons     *why.Worker
+	reasons     *health.Worker
 	identities  *authority.Worker
 	balance     *balance.Worker
 	drops       *drops.Worker
 	feeds       *feedsync.Worker
 	sources     *sourcewatch.Worker
-	holdings    *holdings.Worker
-	relay       rollcall.Relay
+	holdings    *alertcoverage.Worker
+	relay       fanout.Relay
 	member      *member.Worker
 	reload      chan struct{} // asks for a reload of the ruleset
 }
@@ -88,7 +88,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 		agents = append(agents, r.worker.keySync)
 	}
 	files := []member.Exchange{
-		r.worker.files, r.worker.settings, senders.Worker(s.senders),
+		r.worker.files, r.worker.settings, ingesttoken.Worker(s.senders),
 		r.worker.feeds, s.election.controller.Follower(),
 	}
 	exchanges := slices.Concat(agents, files, api, s.sightings.workerEnd(), s.logins.workerEnd())
@@ -101,7 +101,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 func (s *roleRunner) stepDown(ctx context.Context) {
 	s.db.follow()
 	s.files.roster.ForgetOthers(ctx)
-	if err := integrity.ForgetReleased(s.home); err != nil {
+	if err := filesync.ForgetReleased(s.home); err != nil {
 		s.log.Warn("Can't delete the copies of files that this node kept as a master; delete them by hand.", "error", err)
 	}
 	if err := errors.Join(s.files.states.SetHeld(ctx, nil), s.files.states.SetSettingsHeld(ctx, "")); err != nil && ctx.Err() == nil {
@@ -113,7 +113,7 @@ func (s *roleRunner) stepDown(ctx context.Context) {
 func (s *roleRunner) workerFiles(r *role) {
 	w, cfg := r.worker, s.cfg
 	com, set := cfg.Intervals.Communication, cfg.Testudo
-	c := integrity.WorkerConfig{
+	c := filesync.WorkerConfig{
 		Node: cfg.Cluster.NodeName, Interval: cfg.Intervals.Worker.SyncIntegrity, Rescan: cfg.Intervals.Master.RecalculateIntegrity,
 		ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel, Watch: set.Integrity.Watch,
 		Package: bundle.Limits{
@@ -127,7 +127,7 @@ func (s *roleRunner) workerFiles(r *role) {
 		Home: s.home, States: s.files.states, Health: r.health, Metrics: s.metrics, Log: s.log,
 	}
 	if s.cfg.CanEnrol() {
-		c.Ahead = integrity.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
+		c.Ahead = filesync.Ahead{Path: layout.Keys, Is: func() bool { return w.keys.Ahead() }}
 	}
 	if s.syncsKeys() {
 		w.keySync = keysync.NewWorker(keysync.WorkerConfig{
@@ -138,7 +138,7 @@ func (s *roleRunner) workerFiles(r *role) {
 		})
 		c.Keys = w.keySync
 	}
-	w.files = integrity.NewWorker(c, s.files.tree)
+	w.files = filesync.NewWorker(c, s.files.tree)
 	r.hasFiles = w.files.Ready
 }
 

@@ -12,17 +12,17 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/securityapi"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sharedkey"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/sourcewatch"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -33,7 +33,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	nodes := nodeinfo.NewWorker(nodeinfo.WorkerConfig{Tree: s.files.tree, Items: s.cfg.Items})
 	w.reasons = s.workerWhy(r)
 	w.identities = s.workerAuthority(r)
-	r.survey = s.functions.surveyOf(r, nil, &survey.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
+	r.survey = s.functions.surveyOf(r, nil, &clusterview.WorkerConfig{Link: w.link, MasterIsTestudo: func() bool { return w.requests.MasterIsTestudo() }})
 	registry, err := s.functions.registry(s.base, r, functions.Deps{
 		Nodes: nodes,
 		Parts: []functions.Part{
@@ -49,11 +49,11 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 	}
 	w.requests = dapi.NewWorker(s.functions.requestsConfig(s.base), registry)
 	r.requests, r.nodeNames = w.requests, nodes.Names
-	restarts := &rollout.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
+	restarts := &noderestart.Worker{Node: s.restarts, FollowState: func() (bool, string) { return w.settings.FollowState() }}
 	w.balance = &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
 	w.drops = s.workerDrops()
 	w.sources = &sourcewatch.Worker{Node: s.ownSources()}
-	w.holdings = &holdings.Worker{Shelf: s.functions.shelf, Home: s.home}
+	w.holdings = &alertcoverage.Worker{Shelf: s.functions.shelf, Home: s.home}
 	marks := inbox.NewCopy()
 	s.functions.alerts.UseInbox(marks)
 	r.commands = localsock.Commands{
@@ -69,7 +69,7 @@ func (s *roleRunner) workerAPI(r *role) ([]member.Exchange, error) {
 			if w.isConnected() {
 				return nil
 			}
-			return fault.New(fault.NotConnected, nil)
+			return errcode.New(errcode.NotConnected, nil)
 		},
 	}
 	return []member.Exchange{
@@ -92,9 +92,9 @@ func (s *roleRunner) nameMaster(w *workerRole, nodes *nodeinfo.Worker) operator.
 }
 
 // workerWhy builds a worker's handlers for `doctor` and `ctl forget`.
-func (s *roleRunner) workerWhy(r *role) *why.Worker {
+func (s *roleRunner) workerWhy(r *role) *health.Worker {
 	w := r.worker
-	c := why.WorkerConfig{
+	c := health.WorkerConfig{
 		Name:       s.cfg.Cluster.NodeName,
 		Link:       w.link,
 		InStep:     w.files.Ready,
@@ -107,8 +107,8 @@ func (s *roleRunner) workerWhy(r *role) *why.Worker {
 	if s.cfg.CanEnrol() {
 		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }
 	}
-	return why.NewWorker(c)
+	return health.NewWorker(c)
 }
 
 // link returns the state of the connection to the master.
-func (w *workerRole) link() why.Link { return w.member }
+func (w *workerRole) link() health.Link { return w.member }

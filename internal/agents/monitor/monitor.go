@@ -2,7 +2,7 @@
 // disconnects or is removed. If configured, it also removes agents that have been
 // disconnected for a long time.
 //
-// Package census detects the agents that have timed out. Only a master or a standalone
+// Package agentstatus detects the agents that have timed out. Only a master or a standalone
 // node sends events about them, because a worker can't know whether an agent has moved
 // to another node. The database remembers which events are still owed, so they survive a
 // restart and a change of master.

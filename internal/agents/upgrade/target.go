@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -70,7 +70,7 @@ func olderThan(version string, since dotted.Number) bool {
 var plainWord = lazyregexp.New(`^(\w[\w.-]{0,63})?$`)
 
 // check returns the reason why a node of the given release can't upgrade the agent, or nil.
-func (t *target) check(own release.Release) *failure {
+func (t *target) check(own wazuhversion.Release) *failure {
 	rolling := t.Platform == "arch" || t.Platform == "opensuse-tumbleweed"
 	described := t.Major != "" && t.Arch != "" && (t.Platform != "ubuntu" || t.Minor != "")
 	switch {

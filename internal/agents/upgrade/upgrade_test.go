@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -223,7 +223,7 @@ func TestUpgrade_PackageTypes(t *testing.T) {
 		a := ubuntu(7, "4.7.5")
 		a.Platform, a.Arch = test.platform, test.arch
 		w := newWorld(t, a)
-		w.u.c.Release = release.NewCurrent(release.Release{Major: 4, Minor: 14, Patch: 7})
+		w.u.c.Release = wazuhversion.NewCurrent(wazuhversion.Release{Major: 4, Minor: 14, Patch: 7})
 		w.files["/linux/"+test.dir+"/versions"] = strings.Replace(w.files["/linux/x86_64/versions"], "v4.7.5", "v4.14.7", 1)
 		w.files["/linux/"+test.dir+"/wazuh_agent_v4.14.7_linux_"+test.system+".wpk"] = content
 		w.ask(commandUpgrade, `"agents":[7]`+test.parameters)

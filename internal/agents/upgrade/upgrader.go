@@ -18,7 +18,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -28,7 +28,7 @@ import (
 type Config struct {
 	Home     confine.Dir
 	Node     string
-	Release  *release.Current // the node's release, to which agents are upgraded by default
+	Release  *wazuhversion.Current // the node's release, to which agents are upgraded by default
 	Settings config.Upgrades
 	Agents   interface {
 		AgentInfo(ctx context.Context, id agent.ID) (agentdb.Page, error)

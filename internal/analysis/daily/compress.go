@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/openfile"
 )
@@ -100,8 +100,8 @@ func (w *worker) dropPlain(d *day, p *part, c compressed) error {
 // stopAtReserve wraps r in a reader that fails before its content takes the reserve of a file's disk.
 func stopAtReserve(beside *os.File, r io.Reader) io.Reader {
 	return readerFunc(func(buffer []byte) (int, error) {
-		if !reserve.Of(beside).AllowsUpkeep() {
-			return 0, reserve.ErrReached
+		if !diskreserve.Of(beside).AllowsUpkeep() {
+			return 0, diskreserve.ErrReached
 		}
 		return r.Read(buffer)
 	})

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 )
 
 // Metrics declares the metrics of this package.
@@ -46,7 +46,7 @@ type Options struct {
 	Reports []config.Report
 	Mail    func(ctx context.Context, to, subject, body string) error // sends a report
 
-	Pacer   *pace.Pacer         // may be nil
+	Pacer   *throttle.Pacer     // may be nil
 	Index   *alertindex.Indexer // is told of compressed files; may be nil
 	Log     *slog.Logger
 	Health  *status.Board    // may be nil

@@ -10,27 +10,27 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 )
 
-func openJournal(t *testing.T, w *worker) *journal.Journal {
+func openJournal(t *testing.T, w *worker) *alertwriter.Journal {
 	t.Helper()
 	w.Unused = nil
-	j, err := journal.Open(journal.Options{Dir: w.path("logs"), Use: journal.AlertsJSON}, time.Now())
+	j, err := alertwriter.Open(alertwriter.Options{Dir: w.path("logs"), Use: alertwriter.AlertsJSON}, time.Now())
 	check.Must(t, err)
 	t.Cleanup(func() { check.Must(t, j.Close()) })
 	return j
 }
 
 // appendAlert writes an alert of the given rule, and returns its line.
-func appendAlert(j *journal.Journal, rule int) string {
+func appendAlert(j *alertwriter.Journal, rule int) string {
 	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":5,"id":"%d"},"full_log":%q}`+"\n",
 		time.Now().Format("2006-01-02T15:04:05.000-0700"), rule, strings.Repeat("x", 200))
-	b := journal.Batch{Text: []byte(line)}
-	b.End(journal.AlertsJSON, -1)
+	b := alertwriter.Batch{Text: []byte(line)}
+	b.End(alertwriter.AlertsJSON, -1)
 	j.Append(&b)
 	advance(time.Second)
 	return line

@@ -14,8 +14,8 @@ import (
 
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/statefile"
@@ -95,7 +95,7 @@ func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) (
 	if len(days) == 0 || !days[0].date.Before(firstKept) {
 		return days, nil
 	}
-	if waits, err := grace.Load(w.Home); err != nil || waits.Has(limit) {
+	if waits, err := retentiondelay.Load(w.Home); err != nil || waits.Has(limit) {
 		w.Log.Warn("A retention that has come with earlier settings waits a day, and then deletes old logs.",
 			"limit", limit.String())
 		return days, err

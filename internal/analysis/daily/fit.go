@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 )
 
 // This file keeps the dated files within retention.max_size (docs/reference/disk.md#the-limit-of-size).
@@ -86,7 +86,7 @@ func (w *worker) measureAgain(st stock) {
 // sizeLimit returns retention.max_size in bytes on the disk of a series, or 0 for none.
 func (w *worker) sizeLimit(s series) int64 { return w.Retention.MaxSize.On(w.spaceOf(s).Total) }
 
-func (w *worker) spaceOf(s series) reserve.Space { return reserve.At(w.path(s.Dir)) }
+func (w *worker) spaceOf(s series) diskreserve.Space { return diskreserve.At(w.path(s.Dir)) }
 
 // hasGrown reports whether a limit of size needs a round: since the last call, an open file was
 // cut or has grown by a step, or a minute has begun.

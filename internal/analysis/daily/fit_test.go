@@ -14,9 +14,9 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -172,7 +172,7 @@ func TestFit_WarnsBeforeItDeletesUndeliveredAlerts(t *testing.T) {
 func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, names := lagging(t, journalSeries[0], 10, 0)
-		check.Must(t, grace.Add(w.Home, w.Retention.Limits()))
+		check.Must(t, retentiondelay.Add(w.Home, w.Retention.Limits()))
 		advance(2 * oneDay)
 		for range 2 { // a restart doesn't move the time
 			wantText(t, roundNow(t, w), "retention-waiting", `"retention.alert_days: 7" will delete the files of`,
@@ -194,7 +194,7 @@ func TestRetain_ANewWaitKeepsAnUnusableList(t *testing.T) {
 			w, _, names := lagging(t, journalSeries[0], 10, 0)
 			put(t, w, files{layout.RetentionWaits: content})
 			other := []config.Limit{config.DaysLimit(config.ArchiveDaysSetting, 3)}
-			if err := grace.Add(w.Home, other); isTooNew != (err != nil) {
+			if err := retentiondelay.Add(w.Home, other); isTooNew != (err != nil) {
 				t.Errorf("%s: %v", content, err)
 			}
 			if err := w.finishDays(t.Context(), dateOf(time.Now())); err == nil {
@@ -208,7 +208,7 @@ func TestRetain_ANewWaitKeepsAnUnusableList(t *testing.T) {
 func TestRetain_AnotherValueDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, _, names := lagging(t, journalSeries[0], 10, 0)
-		check.Must(t, grace.Add(w.Home, w.Retention.Limits()))
+		check.Must(t, retentiondelay.Add(w.Home, w.Retention.Limits()))
 		w.Retention.AlertDays = 9
 		wantText(t, roundNow(t, w), "!retention-waiting")
 		wantKept(t, w, names[0], false)
@@ -239,7 +239,7 @@ func TestPrune_ConfirmsOnlyWhatWasShown(t *testing.T) {
 		check.Must(t, err)
 		wantKept(t, w, names[1], false)
 		wantKept(t, w, names[2], true)
-		if waits, err := grace.Load(w.Home); len(waits) > 0 || err != nil || len(l.deleted) != 1 {
+		if waits, err := retentiondelay.Load(w.Home); len(waits) > 0 || err != nil || len(l.deleted) != 1 {
 			t.Errorf("still waiting: %v, %v; counted as lost: %v", waits, err, l.deleted)
 		}
 	})
@@ -277,7 +277,7 @@ func TestMakeRoom_DeletesOnlyExpiredFilesAndOnlyEnough(t *testing.T) {
 		wantKept(t, w, names[0], days == 0)
 		wantKept(t, w, names[1], true)
 	}
-	if space := reserve.At(w.Home); space.IsExhausted() {
+	if space := diskreserve.At(w.Home); space.IsExhausted() {
 		t.Errorf("the disk has %+v", space)
 	}
 }

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/platform/blockgzip"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 )
 
 // This file checksums and compresses a file in a single pass, on several processors.
@@ -21,16 +21,16 @@ type block struct {
 	deflater blockgzip.Deflater
 }
 
-type stage = pace.Stage[block]
+type stage = throttle.Stage[block]
 
 // pass takes the blocks of a text through stages. p may be nil.
-func pass(ctx context.Context, p *pace.Pacer, text io.Reader, stages ...stage) error {
+func pass(ctx context.Context, p *throttle.Pacer, text io.Reader, stages ...stage) error {
 	blocks := blockgzip.NewCutter(text)
 	read := func(b *block) (err error) {
 		b.text, err = blocks.Next(b.text)
 		return err
 	}
-	return pace.Pipeline(ctx, p, read, stages...)
+	return throttle.Pipeline(ctx, p, read, stages...)
 }
 
 // stages returns a stage for each checksum.
@@ -46,7 +46,7 @@ func (d Digest) stages() (stages []stage) {
 
 // pack compresses text into the named file, and runs the extra stages on each block. It fails before
 // it uses the reserved space of the disk that holds the file "beside".
-func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *os.File, text io.Reader, stages ...stage) (*alertindex.Packing, error) {
+func (w *worker) pack(ctx context.Context, p *throttle.Pacer, name string, beside *os.File, text io.Reader, stages ...stage) (*alertindex.Packing, error) {
 	packing := new(alertindex.Packing)
 	content, out := io.Pipe()
 	var running sync.WaitGroup
@@ -74,7 +74,7 @@ func (w *worker) pack(ctx context.Context, p *pace.Pacer, name string, beside *o
 }
 
 // pacer returns w.Pacer, or nil for full speed while the files exceed their size limit.
-func (w *worker) pacer() *pace.Pacer {
+func (w *worker) pacer() *throttle.Pacer {
 	if w.isOverLimit {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
+	"testudo/internal/installation/retentiondelay"
 )
 
 // Order asks a node to delete old files now. Without Consent, the node only says which.
@@ -100,7 +100,7 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 		plan.Stored += bytesOf(sh.all...)
 	}
 	if isOwn {
-		waits, err := grace.Load(w.Home)
+		waits, err := retentiondelay.Load(w.Home)
 		isInForce := func(l config.Limit) bool { return err == nil && !waits.Has(l) }
 		plan.Waiting = slices.DeleteFunc(retention.Limits(), isInForce)
 	}
@@ -137,7 +137,7 @@ func (w *worker) carryOut(ctx context.Context, plan *Plan, unkept []surplus, c *
 	if len(plan.Waiting) == 0 {
 		return nil
 	}
-	if err := grace.Confirm(w.Home, plan.Waiting); err != nil {
+	if err := retentiondelay.Confirm(w.Home, plan.Waiting); err != nil {
 		return fmt.Errorf("confirm the retention: %w", err)
 	}
 	w.Health.Clear(waitingCondition)
@@ -156,7 +156,7 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 	isNeeded := func(s series) bool { return w.spaceOf(s).IsExhausted() }
 	today := dateOf(time.Now())
 	st, listErr := w.takeStock(today)
-	waits, waitsErr := grace.Load(w.Home)
+	waits, waitsErr := retentiondelay.Load(w.Home)
 	stays := map[series]bool{}
 	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign) {
 		mayShrink := s.limit.Setting == config.MaxSizeSetting && s.Ext == "json" && s.hasPlain() // the running node compresses it

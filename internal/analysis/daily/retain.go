@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
@@ -82,7 +82,7 @@ type retention struct {
 	warned     []string             // the destinations for which expiringCondition may be raised
 	isLoaded   bool
 
-	waits     grace.Waits
+	waits     retentiondelay.Waits
 	waitsErr  error // why the waits are unknown
 	isWaiting bool  // waitingCondition is raised
 }
@@ -95,7 +95,7 @@ func (w *worker) beginNotices(ctx context.Context) error {
 	if !r.isLoaded && w.awaitDeliveries(ctx) {
 		w.loadNotices()
 	}
-	r.waits, r.waitsErr = grace.Begin(w.Home)
+	r.waits, r.waitsErr = retentiondelay.Begin(w.Home)
 	if w.Retention.Limits() == nil {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/platform/lazyregexp"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 )
 
 // sums holds the MD5, SHA-1 and SHA-256 checksums of some files, in hexadecimal.
@@ -21,7 +21,7 @@ var (
 )
 
 // sumFiles returns the checksums of the concatenated, uncompressed content of files.
-func sumFiles(ctx context.Context, p *pace.Pacer, home string, names ...string) (s sums, err error) {
+func sumFiles(ctx context.Context, p *throttle.Pacer, home string, names ...string) (s sums, err error) {
 	digest := NewDigest()
 	add := func(text io.Reader) error { return pass(ctx, p, text, digest.stages()...) }
 	for _, name := range names {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
 )
 
 // waitingCondition means that a retention has come with a restore, a rollback or a join, and will
@@ -63,5 +63,5 @@ func (w *worker) describeUnkept(st stock, limit config.Limit, today time.Time) s
 	}
 	sort.Strings(dates)
 	dates = slices.Compact(dates)
-	return fmt.Sprintf("the files of %s up to %s (%s)", screen.Plural(len(dates), "day"), dates[len(dates)-1], screen.Size(size))
+	return fmt.Sprintf("the files of %s up to %s (%s)", terminal.Plural(len(dates), "day"), dates[len(dates)-1], terminal.Size(size))
 }

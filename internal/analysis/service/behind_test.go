@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )
@@ -52,7 +52,7 @@ func TestExamine_NamesTheLimit(t *testing.T) {
 
 // An event that is missing from several log files counts as one dropped event.
 func TestDropped(t *testing.T) {
-	if got := lostRecords(&journal.Stats{Alerts: 9, DroppedFirewall: 2, DroppedArchives: 5}); got != 5 {
+	if got := lostRecords(&alertwriter.Stats{Alerts: 9, DroppedFirewall: 2, DroppedArchives: 5}); got != 5 {
 		t.Errorf("%d events dropped, want 5", got)
 	}
 }

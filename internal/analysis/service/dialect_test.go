@@ -5,13 +5,13 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/status"
 )
 
 func TestLoader_FollowsTheRelease(t *testing.T) {
 	var log strings.Builder
-	c, current := newConfig(newHome(t)), release.NewCurrent(release.Baseline)
+	c, current := newConfig(newHome(t)), wazuhversion.NewCurrent(wazuhversion.Baseline)
 	c.Health, c.Settings.Release = status.NewBoard(), current
 	l := newLoader(&c, slog.New(slog.NewTextHandler(&log, nil)))
 	l.quiet = 0
@@ -25,8 +25,8 @@ func TestLoader_FollowsTheRelease(t *testing.T) {
 	if !loads() || loads() || strings.Contains(log.String(), "work as in") {
 		t.Fatalf("4.7.5: %s", &log)
 	}
-	current.Set(release.Newest)
-	if !loads() || loads() || strings.Count(log.String(), "work as in Wazuh "+release.Newest.String()) != 1 {
+	current.Set(wazuhversion.Newest)
+	if !loads() || loads() || strings.Count(log.String(), "work as in Wazuh "+wazuhversion.Newest.String()) != 1 {
 		t.Errorf("after the release has risen: %s", &log)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"syscall"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/author/logtest"
@@ -75,7 +75,7 @@ func (s *Service) alertOptions(a *config.Analysis) alert.Options {
 func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output.Options {
 	return output.Options{
 		Alert: s.alertOptions(a),
-		Journal: journal.Options{
+		Journal: alertwriter.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
 			Commit: s.spool.Commit, SizeLimit: s.c.SizeLimit, Index: s.c.Index,

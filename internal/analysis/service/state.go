@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -25,7 +25,7 @@ func (s *Service) writeStates(ctx context.Context) error {
 		return fmt.Errorf("open the directory of the state file: %w", err)
 	}
 	defer root.Close()
-	file := upkeep.StateFile{Dir: root, Name: daemonName + ".state"}
+	file := selfrepair.StateFile{Dir: root, Name: daemonName + ".state"}
 	for {
 		if err := file.Write(s.state()); err != nil {
 			s.stateFailures.Fail(s.log, slog.LevelError, "Can't write the state file", slog.Any("error", err))

@@ -3,7 +3,7 @@ package service
 import (
 	"time"
 
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/spool"
 )
 
@@ -18,7 +18,7 @@ type Statistics struct {
 	Analysed  uint64            // events that were matched against the rules
 	Undecoded map[string]uint64 // messages that are malformed or couldn't be stored, per module name
 	GaveUp    uint64            // how often a decoder's or rule's pattern search gave up at its limit
-	Files     journal.Stats
+	Files     alertwriter.Stats
 
 	Spool   spool.Statistics
 	Backlog time.Duration // how long the oldest waiting event has waited, in whole seconds

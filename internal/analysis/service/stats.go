@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 )
 
 // daemonName is the service's name in the statistics and the state file.
@@ -147,7 +147,7 @@ func (s *Service) stats() any {
 // lostRecords returns the number of lost events. Events are lost only when a log file stays
 // unwritable for too long. An event that is missing from several files should count
 // once, so the result is the maximum over the files, not the sum.
-func lostRecords(s *journal.Stats) uint64 {
+func lostRecords(s *alertwriter.Stats) uint64 {
 	return max(s.DroppedArchives, s.DroppedFirewall)
 }
 

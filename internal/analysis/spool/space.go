@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/status"
 )
 
@@ -208,7 +208,7 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 // filled the disk could never be emptied, because no alert could be written.
 func (s *Spool) setLimit() {
 	s.limit = s.o.MaxBytes
-	if disk := cmp.Or(reserve.At(s.dir), reserve.At(filepath.Dir(s.dir))); disk.Total > 0 {
+	if disk := cmp.Or(diskreserve.At(s.dir), diskreserve.At(filepath.Dir(s.dir))); disk.Total > 0 {
 		s.limit = min(s.limit, max((disk.Room()+s.total)/2, s.total, minSegment))
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // call runs an agent function directly, as the master m3, without routing.
@@ -126,35 +126,35 @@ func checkAgentsErrors(t *testing.T, w *world) {
 	t.Helper()
 	for _, c := range []struct {
 		function, args string
-		want           fault.Code
+		want           errcode.Code
 	}{
-		{"get_agents", `{"limit": 0}`, fault.LimitZero},
-		{"get_agents", `{"limit": 100001}`, fault.LimitTooHigh},
-		{"get_agents", `{"offset": 9999999999999999999}`, fault.DatabaseRefused},
-		{"get_agents", `{"sort": {"fields": ["zzz"], "order": "asc"}}`, fault.BadSortField},
-		{"get_agents", `{"select": ["zzz"]}`, fault.BadSelect},
-		{"get_agents", `{"select": ["internal_key"]}`, fault.BadSelect},
-		{"get_agents", `{"q": "zzz"}`, fault.BadQuery},
-		{"get_agents", `{"q": "zzz=1"}`, fault.BadQueryField},
-		{"get_agents", `{"q": "internal_key~a"}`, fault.BadQueryField},
-		{"get_agents", `{"sort": {"fields": ["internal_key"], "order": "asc"}}`, fault.BadSortField},
-		{"get_distinct_agents", `{"fields": ["internal_key"]}`, fault.BadSelect},
-		{"get_agents", `{"q": "group<web"}`, fault.BadOperator},
-		{"get_agents", `{"q": "dateAdd<never"}`, fault.BadDate},
-		{"get_agents", `{"filters": {"older_than": "x"}}`, fault.BadTimeFrame},
-		{"get_agents", `{"filters": {"zzz": "x"}}`, fault.BadQueryField},
-		{"get_agents_in_group", `{"group_list": ["nope"]}`, fault.GroupAbsent},
-		{"get_agents_in_group", `{"group_list": ["../shared/web"]}`, fault.GroupAbsent},
-		{"get_distinct_agents", `{"fields": ["zzz"]}`, fault.BadSelect},
-		{"get_agent_groups", `{"hash_algorithm": "rot13"}`, fault.BadHash},
-		{"get_agent_conf", `{"group_list": ["nope"]}`, fault.GroupAbsent},
-		{"get_agent_conf", `{"group_list": ["web"], "filename": "nope"}`, fault.FileAbsent},
-		{"get_file_conf", `{"group_list": ["web"], "filename": "../../client.keys"}`, fault.FileAbsent},
-		{"get_file_conf", `{"group_list": ["web"], "filename": ".."}`, fault.FileAbsent},
-		{"get_file_conf", `{"group_list": ["web"], "type_conf": "zzz"}`, fault.InvalidFileType},
+		{"get_agents", `{"limit": 0}`, errcode.LimitZero},
+		{"get_agents", `{"limit": 100001}`, errcode.LimitTooHigh},
+		{"get_agents", `{"offset": 9999999999999999999}`, errcode.DatabaseRefused},
+		{"get_agents", `{"sort": {"fields": ["zzz"], "order": "asc"}}`, errcode.BadSortField},
+		{"get_agents", `{"select": ["zzz"]}`, errcode.BadSelect},
+		{"get_agents", `{"select": ["internal_key"]}`, errcode.BadSelect},
+		{"get_agents", `{"q": "zzz"}`, errcode.BadQuery},
+		{"get_agents", `{"q": "zzz=1"}`, errcode.BadQueryField},
+		{"get_agents", `{"q": "internal_key~a"}`, errcode.BadQueryField},
+		{"get_agents", `{"sort": {"fields": ["internal_key"], "order": "asc"}}`, errcode.BadSortField},
+		{"get_distinct_agents", `{"fields": ["internal_key"]}`, errcode.BadSelect},
+		{"get_agents", `{"q": "group<web"}`, errcode.BadOperator},
+		{"get_agents", `{"q": "dateAdd<never"}`, errcode.BadDate},
+		{"get_agents", `{"filters": {"older_than": "x"}}`, errcode.BadTimeFrame},
+		{"get_agents", `{"filters": {"zzz": "x"}}`, errcode.BadQueryField},
+		{"get_agents_in_group", `{"group_list": ["nope"]}`, errcode.GroupAbsent},
+		{"get_agents_in_group", `{"group_list": ["../shared/web"]}`, errcode.GroupAbsent},
+		{"get_distinct_agents", `{"fields": ["zzz"]}`, errcode.BadSelect},
+		{"get_agent_groups", `{"hash_algorithm": "rot13"}`, errcode.BadHash},
+		{"get_agent_conf", `{"group_list": ["nope"]}`, errcode.GroupAbsent},
+		{"get_agent_conf", `{"group_list": ["web"], "filename": "nope"}`, errcode.FileAbsent},
+		{"get_file_conf", `{"group_list": ["web"], "filename": "../../client.keys"}`, errcode.FileAbsent},
+		{"get_file_conf", `{"group_list": ["web"], "filename": ".."}`, errcode.FileAbsent},
+		{"get_file_conf", `{"group_list": ["web"], "type_conf": "zzz"}`, errcode.InvalidFileType},
 	} {
 		for _, permissions := range []string{everything, `{"rbac_mode": "white", "group:read": {"group:id:*": "allow"}}`} {
-			if _, err := w.call(c.function, c.args, permissions); !errors.Is(err, fault.New(c.want, nil)) {
+			if _, err := w.call(c.function, c.args, permissions); !errors.Is(err, errcode.New(c.want, nil)) {
 				t.Errorf("%s %s (%.24s): %v, want error %d", c.function, c.args, permissions, err, c.want)
 			}
 		}
@@ -200,7 +200,7 @@ func checkAgentsPermissions(t *testing.T, w *world) {
 		{"get_agent_conf", `{"group_list": ["db"]}`},
 		{"get_agent_groups", `{"group_list": ["db"]}`},
 	} {
-		if _, err := w.call(c.function, c.args, odd); !errors.Is(err, fault.New(fault.PermissionDenied, nil)) {
+		if _, err := w.call(c.function, c.args, odd); !errors.Is(err, errcode.New(errcode.PermissionDenied, nil)) {
 			t.Errorf("%s %s: %v, want error 4000", c.function, c.args, err)
 		}
 	}
@@ -271,7 +271,7 @@ func TestAgents_NoDatabase(t *testing.T) {
 	w := newWorld(t)
 	w.agents = agentsWithoutDB(w)
 	for _, name := range []string{"get_agents", "get_agents_summary_status", "get_agent_groups", "get_full_overview"} {
-		if _, err := w.call(name, `{}`, everything); fault.From(err).Code != fault.Unspecified || !strings.Contains(err.Error(), "agent database") {
+		if _, err := w.call(name, `{}`, everything); errcode.From(err).Code != errcode.Unspecified || !strings.Contains(err.Error(), "agent database") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

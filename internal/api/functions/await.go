@@ -6,8 +6,8 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/cluster/exchange/integrity"
-	"testudo/internal/installation/fault"
+	"testudo/internal/cluster/exchange/filesync"
+	"testudo/internal/installation/errcode"
 )
 
 // Module and name of the API function that waits until changed files have reached all
@@ -24,7 +24,7 @@ const maxAwait = 30 * time.Second
 
 // Files is the master's view of the workers' files.
 type Files interface {
-	Await(ctx context.Context, paths []string) []integrity.Arrival
+	Await(ctx context.Context, paths []string) []filesync.Arrival
 	// Absent returns the workers that belong to the cluster but aren't connected.
 	Absent() []string
 }
@@ -50,7 +50,7 @@ type awaitArgs struct {
 
 func (f *clusterFunctions) await(ctx context.Context, c *dapi.Call, a awaitArgs) (result.Result, error) {
 	if f.d.Files == nil {
-		return nil, fault.New(fault.Unspecified, "only the master knows the files of all nodes")
+		return nil, errcode.New(errcode.Unspecified, "only the master knows the files of all nodes")
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxAwait)
 	defer cancel()

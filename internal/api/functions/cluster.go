@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const (
@@ -137,7 +137,7 @@ func (f *clusterFunctions) synced(ctx context.Context, c *dapi.Call, a syncedArg
 		}
 		own := map[string]string{}
 		if err := json.Unmarshal(hashes, &own); err != nil {
-			return nil, fault.Wrap(fault.NotJSON, nil, err)
+			return nil, errcode.Wrap(errcode.NotJSON, nil, err)
 		}
 		same := len(own) == len(a.Master)
 		for path, hash := range own {
@@ -211,7 +211,7 @@ func (f *clusterFunctions) health(ctx context.Context, c *dapi.Call, a healthArg
 // follow all other failures (docs/internals/dapi.md#permissions).
 func addDenied(r *result.Affected, v rbac.Verdict) {
 	if len(v.Denied) > 0 {
-		r.Fail(rbac.Denied(nodeID, v.Denied...), fault.TextIDs(v.Denied...)...)
+		r.Fail(rbac.Denied(nodeID, v.Denied...), errcode.TextIDs(v.Denied...)...)
 	}
 }
 

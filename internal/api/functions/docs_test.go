@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
-	"testudo/internal/api/page/survey"
+	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/testkit/docpage"
@@ -72,7 +72,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		managerapi.New(managerapi.Config{}),
 		rulesetapi.New(rulesetapi.Config{}),
 		auth.New(auth.Config{}),
-		survey.New(survey.Config{}),
+		clusterview.New(clusterview.Config{}),
 		alertapi.Functions{},
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // clusterLimit is the default limit for a list of nodes.
@@ -54,7 +54,7 @@ func (f *clusterFunctions) nodes(ctx context.Context, c *dapi.Call, a nodesArgs)
 		absent := func(name string) bool { return !slices.Contains(known, name) }
 		for _, name := range names {
 			if absent(name) {
-				r.Fail(fault.New(fault.NodeAbsent, nil), fault.TextID(name))
+				r.Fail(errcode.New(errcode.NodeAbsent, nil), errcode.TextID(name))
 			}
 		}
 		names = slices.DeleteFunc(names, absent)
@@ -70,7 +70,7 @@ func (f *clusterFunctions) list(ctx context.Context, r *result.Affected, names [
 		page := query.Args{Q: a.Q, Page: query.Page{Limit: a.Limit}}
 		if a.Offset != nil {
 			if err := json.Unmarshal(a.Offset, &page.Offset); err != nil {
-				return fault.Wrap(fault.BadOffset, nil, err)
+				return errcode.Wrap(errcode.BadOffset, nil, err)
 			}
 		}
 		var err error

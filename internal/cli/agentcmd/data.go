@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentDataCmd implements "testudo agents data".
@@ -110,30 +110,30 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 		return nil
 	case total == 0 && c.Search+c.Query+c.Policy == "":
 		line := fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)
-		return e.Print(screen.Printable(line) + "\n")
+		return e.Print(terminal.Printable(line) + "\n")
 	case total == 0:
 		return e.Print("No such rows.\n")
 	}
 	text := dataTable(query.Columns(), items, e.Width())
 	if len(items) < total {
-		text += fmt.Sprintf("%d of %s; see --offset and --limit.\n", len(items), screen.Plural(total, "row"))
+		text += fmt.Sprintf("%d of %s; see --offset and --limit.\n", len(items), terminal.Plural(total, "row"))
 	}
 	return e.Print(text)
 }
 
 // dataTable formats the named fields of the items as a table.
 func dataTable(names []string, items []result.Object, width int) string {
-	columns := make([]screen.Column, len(names))
+	columns := make([]terminal.Column, len(names))
 	for i, name := range names {
 		columns[i].Title = name
 	}
 	rows := make([][]string, len(items))
 	for i, item := range items {
 		for _, name := range names {
-			rows[i] = append(rows[i], screen.Printable(fieldText(item, name)))
+			rows[i] = append(rows[i], terminal.Printable(fieldText(item, name)))
 		}
 	}
-	return screen.Table(columns, rows, width)
+	return terminal.Table(columns, rows, width)
 }
 
 // fieldText returns the value of a field such as "name" or "os.name" as text, or "-" if

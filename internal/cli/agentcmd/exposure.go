@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -108,9 +108,9 @@ func (s *exposureSource) explain(e *command.Env) {
 		e.Note("testudo: some counts of vulnerabilities are unknown: %v", s.err)
 	}
 	if s.incomplete > 0 {
-		e.Note("The counts of CVEs may be incomplete for %s; %s.", screen.Plural(s.incomplete, "agent"), hint)
+		e.Note("The counts of CVEs may be incomplete for %s; %s.", terminal.Plural(s.incomplete, "agent"), hint)
 	}
 	if s.hasFeeds {
-		e.Note("The feeds of CVEs are up to %s old. For their limits, %s.", screen.Plural(max(1, s.oldestFeed), "day"), hint)
+		e.Note("The feeds of CVEs are up to %s old. For their limits, %s.", terminal.Plural(max(1, s.oldestFeed), "day"), hint)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Groups holds the subcommands of "testudo groups", which manage agent groups.
@@ -55,7 +55,7 @@ func (c *groupsListCmd) Run(e *command.Env) error {
 	for _, g := range list.Groups {
 		rows = append(rows, []string{g.Name, number(g.Agents), number(g.Files)})
 	}
-	columns := []screen.Column{{Title: "group"}, {Title: "agents", Right: true}, {Title: "files", Right: true}}
+	columns := []terminal.Column{{Title: "group"}, {Title: "agents", Right: true}, {Title: "files", Right: true}}
 	return e.PrintTable(columns, rows)
 }
 

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/home"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentKeyCmd implements "testudo agents key".
@@ -39,7 +39,7 @@ func (c *agentKeyCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return e.Print(screen.Printable(text) + "\n")
+	return e.Print(terminal.Printable(text) + "\n")
 }
 
 // agentExportCmd implements "testudo agents export".
@@ -57,7 +57,7 @@ func (c *agentExportCmd) Run(e *command.Env) error {
 	}
 	keys, err := admin.Export(e.Ctx)
 	for _, problem := range keys.Problems {
-		fmt.Fprintf(e.Err, "testudo: etc/client.keys: %s\n", screen.Printable(problem))
+		fmt.Fprintf(e.Err, "testudo: etc/client.keys: %s\n", terminal.Printable(problem))
 	}
 	if err == nil {
 		err = c.write(e, keys.Lines)
@@ -68,7 +68,7 @@ func (c *agentExportCmd) Run(e *command.Env) error {
 	if c.File == "-" {
 		return nil
 	}
-	count := screen.Plural(strings.Count(keys.Lines, "\n"), "key")
+	count := terminal.Plural(strings.Count(keys.Lines, "\n"), "key")
 	_, err = fmt.Fprintf(e.Out, "Exported %s to %s, readable only by its owner.\n", count, c.File)
 	return err
 }
@@ -119,7 +119,7 @@ func (r *importReport) add(k agent.Key, outcome keyadmin.Outcome, err error) {
 	case keyadmin.Kept:
 		r.Kept = append(r.Kept, reportOf(k))
 	case keyadmin.Failed:
-		r.Failed = append(r.Failed, importFailed{reportOf(k), screen.OneLine(err.Error())})
+		r.Failed = append(r.Failed, importFailed{reportOf(k), terminal.OneLine(err.Error())})
 	}
 }
 
@@ -157,7 +157,7 @@ func (c *agentImportCmd) Run(e *command.Env) error {
 			fmt.Fprintf(e.Err, "testudo: agent %s, %s: %s\n", f.ID, f.Name, f.Problem)
 		}
 		_, err = fmt.Fprintf(e.Out, "Added %s; %d had these keys already.\n",
-			screen.Plural(len(report.Added), "agent"), len(report.Kept))
+			terminal.Plural(len(report.Added), "agent"), len(report.Kept))
 	}
 	if len(report.Failed) > 0 {
 		err = errors.Join(err, fmt.Errorf("%d of %d could not be imported", len(report.Failed), len(list)))

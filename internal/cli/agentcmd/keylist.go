@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentListCmd implements the hidden "testudo agent list", which keeps its output
@@ -62,7 +62,7 @@ func writeListJSON(w io.Writer, list []listedAgent) error {
 		if i > 0 {
 			fmt.Fprint(out, ",")
 		}
-		fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
+		fmt.Fprintf(out, "\n%s", terminal.Escape(string(line)))
 	}
 	fmt.Fprintf(out, "],\n\"total\":%d}\n", len(list))
 	if err := out.Flush(); err != nil {
@@ -73,19 +73,19 @@ func writeListJSON(w io.Writer, list []listedAgent) error {
 
 func writeList(w io.Writer, list []listedAgent) error {
 	out := bufio.NewWriter(w)
-	columns := []screen.Column{{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}}
-	width := screen.New(w).Width()
-	for page := range slices.Chunk(list, screen.PageRows) {
+	columns := []terminal.Column{{Title: "id"}, {Title: "name"}, {Title: "address"}, {Title: "state"}}
+	width := terminal.New(w).Width()
+	for page := range slices.Chunk(list, terminal.PageRows) {
 		rows := make([][]string, 0, len(page))
 		for _, a := range page {
-			rows = append(rows, []string{a.ID, a.Name, a.Address, screen.OrDash(a.State)})
+			rows = append(rows, []string{a.ID, a.Name, a.Address, terminal.OrDash(a.State)})
 		}
-		fmt.Fprint(out, screen.Table(columns, rows, width))
+		fmt.Fprint(out, terminal.Table(columns, rows, width))
 	}
 	if len(list) == 0 {
 		fmt.Fprintln(out, "No such agents.")
 	} else {
-		fmt.Fprintln(out, screen.Plural(len(list), "agent")+".")
+		fmt.Fprintln(out, terminal.Plural(len(list), "agent")+".")
 	}
 	if err := out.Flush(); err != nil {
 		return errors.Join(errors.New("write the agents"), err)

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/spelling"
+	"testudo/internal/platform/terminal"
 )
 
 // agentsListCmd implements "testudo agents list".
@@ -192,13 +192,13 @@ func (c *agentsListCmd) exposureSource(e *command.Env, node ctl.Target, reader *
 // warnUnknownNames warns if --group names an unknown group or --node looks misspelt.
 func (c *agentsListCmd) warnUnknownNames(e *command.Env, admin *agentadmin.Admin, node *ctl.Client) {
 	if err := admin.CheckGroups(e.Ctx, c.Group); err != nil && c.Group != "" {
-		fmt.Fprintf(e.Err, "testudo: %s\n", screen.OneLine(err.Error()))
+		fmt.Fprintf(e.Err, "testudo: %s\n", terminal.OneLine(err.Error()))
 	}
 	if len(c.Node) == 0 {
 		return
 	}
 	if suggestion := spelling.SuggestAmong(command.NodeNames(e.Ctx, node), c.Node...); suggestion != "" {
-		fmt.Fprintf(e.Err, "testudo: --node names an unknown node%s\n", screen.Printable(suggestion))
+		fmt.Fprintf(e.Err, "testudo: --node names an unknown node%s\n", terminal.Printable(suggestion))
 	}
 }
 
@@ -210,7 +210,7 @@ func warnIfIncomplete(e *command.Env, dir string, reader *agentreader.Reader) {
 		fmt.Fprintf(e.Err, "testudo: no node is running in %s; showing the last state in its database\n", dir)
 		keys := len(agentadmin.AgentNames(dir))
 		if counts, err := reader.Counts(e.Ctx); err == nil && counts.Total != keys {
-			fmt.Fprintf(e.Err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", screen.Plural(keys, "agent"))
+			fmt.Fprintf(e.Err, "testudo: etc/client.keys has %s; see 'testudo agents --keys'\n", terminal.Plural(keys, "agent"))
 		}
 	case origin == agentreader.Memory || !ctl.IsWorker(e.Ctx, dir):
 	case ctl.IsJoinedWorker(dir):

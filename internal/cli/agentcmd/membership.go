@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentGroupsCmd shows and changes the groups of one agent.
@@ -76,5 +76,5 @@ func (c *agentGroupsCmd) Run(e *command.Env) error {
 	}
 	list := cmp.Or(strings.Join(groups, ", "), "(none)")
 	line := fmt.Sprintf("Groups of agent %s, %s: %s", key.Text, key.Name, list)
-	return e.Print(screen.Printable(line) + "\n")
+	return e.Print(terminal.Printable(line) + "\n")
 }

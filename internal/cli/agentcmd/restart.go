@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentRestartCmd implements "testudo agents restart".
@@ -46,15 +46,15 @@ func (c *agentRestartCmd) report(e *command.Env, outcomes []*agentadmin.RestartO
 			e.Record.Details.Add("restarted", o.Name)
 			e.Record.IsPartial = true
 		}
-		rows = append(rows, []string{screen.OrDash(o.ID), screen.OrDash(o.Name), screen.Printable(text)})
+		rows = append(rows, []string{terminal.OrDash(o.ID), terminal.OrDash(o.Name), terminal.Printable(text)})
 	}
 	if c.JSON {
 		err = command.WriteJSON(e.Out, map[string]any{"agents": outcomes, "failed": failed})
 	} else {
-		err = e.PrintTable([]screen.Column{{Title: "id"}, {Title: "name"}, {Title: "result"}}, rows)
+		err = e.PrintTable([]terminal.Column{{Title: "id"}, {Title: "name"}, {Title: "result"}}, rows)
 	}
 	if failed > 0 {
-		err = errors.Join(err, fmt.Errorf("%d of %s failed", failed, screen.Plural(len(outcomes), "restart")))
+		err = errors.Join(err, fmt.Errorf("%d of %s failed", failed, terminal.Plural(len(outcomes), "restart")))
 	}
 	return err
 }

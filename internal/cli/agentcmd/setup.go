@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/agents/enrol/agentsetup"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentSetupCmd implements "testudo agents setup".
@@ -60,7 +60,7 @@ func (c *agentSetupCmd) Run(e *command.Env) error {
 		return err
 	}
 	for _, note := range setup.Notes {
-		fmt.Fprintf(e.Err, "testudo: %s\n", screen.Printable(note))
+		fmt.Fprintf(e.Err, "testudo: %s\n", terminal.Printable(note))
 	}
 	return c.print(e, setup.Commands)
 }

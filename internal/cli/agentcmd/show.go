@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // agentShowCmd implements "testudo agents show".
@@ -59,7 +59,7 @@ func detailsText(d *agentadmin.Details, width int) string {
 		if t.IsZero() {
 			return ""
 		}
-		return screen.FormatTime(new(t.Local()))
+		return terminal.FormatTime(new(t.Local()))
 	}
 	reported := func(name string, n *int) string {
 		switch {
@@ -98,9 +98,9 @@ func detailsText(d *agentadmin.Details, width int) string {
 		facts = append(facts, []string{"data as of", when(d.AsOf)})
 	}
 	for _, fact := range facts {
-		fact[1] = screen.Printable(screen.OrDash(fact[1]))
+		fact[1] = terminal.Printable(terminal.OrDash(fact[1]))
 	}
-	text := screen.Table([]screen.Column{{Title: "agent " + d.ID}, {Title: screen.Printable(d.Name)}}, facts, width)
+	text := terminal.Table([]terminal.Column{{Title: "agent " + d.ID}, {Title: terminal.Printable(d.Name)}}, facts, width)
 	if len(d.Policies) == 0 {
 		return text
 	}
@@ -111,14 +111,14 @@ func policyTable(policies []agentadmin.PolicySummary, width int) string {
 	rows := make([][]string, len(policies))
 	for i, p := range policies {
 		rows[i] = []string{
-			screen.Printable(p.ID),
+			terminal.Printable(p.ID),
 			strconv.Itoa(p.Fail),
 			strconv.Itoa(p.Pass),
 			strconv.Itoa(p.Invalid),
 			strconv.Itoa(p.Score) + "%",
 		}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "policy"},
 		{Title: "failed", Right: true},
 		{Title: "passed", Right: true},

@@ -14,9 +14,9 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
-	"testudo/internal/platform/sheet"
+	"testudo/internal/platform/safecsv"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // agentView prints lists and counts of agents.
@@ -82,7 +82,7 @@ func (v *agentView) writeJSON(ctx context.Context, w io.Writer, r *agentreader.R
 			fmt.Fprint(out, ",")
 		}
 		last = a.ID
-		_, err = fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
+		_, err = fmt.Fprintf(out, "\n%s", terminal.Escape(string(line)))
 		return err
 	})
 	if err != nil {
@@ -105,10 +105,10 @@ func (v *agentView) limitReached(shown int) bool {
 	return v.filter.Limit > 0 && shown == v.filter.Limit
 }
 
-// writeText prints the agents as tables of at most screen.PageRows rows.
+// writeText prints the agents as tables of at most terminal.PageRows rows.
 func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
 	out := bufio.NewWriter(w)
-	width := screen.New(w).Width()
+	width := terminal.New(w).Width()
 	var page [][]string
 	shown := 0
 	last := ""
@@ -122,7 +122,7 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 	total, err := v.each(ctx, r, func(a agentreader.Agent, x *exposure) error {
 		page = append(page, agentRow(a, x))
 		last = a.ID
-		if len(page) == screen.PageRows {
+		if len(page) == terminal.PageRows {
 			flush()
 		}
 		return nil
@@ -138,9 +138,9 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 		fmt.Fprintln(out, "No agents.")
 	case v.limitReached(shown) && shown < total:
 		fmt.Fprintf(out, "%d of %s; --after %s shows the next page, --limit 0 shows all.\n",
-			shown, screen.Plural(total, "agent"), last)
+			shown, terminal.Plural(total, "agent"), last)
 	default:
-		fmt.Fprintln(out, screen.Plural(total, "agent")+".")
+		fmt.Fprintln(out, terminal.Plural(total, "agent")+".")
 	}
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("write the agents: %w", err)
@@ -150,7 +150,7 @@ func (v *agentView) writeText(ctx context.Context, w io.Writer, r *agentreader.R
 
 // agentTable formats the results of agentRow. It has the system and the counts only if some agent has them.
 func agentTable(rows [][]string, width int) string {
-	return command.SparseTable([]screen.Column{
+	return command.SparseTable([]terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "address"},
@@ -169,16 +169,16 @@ func agentRow(a agentreader.Agent, x *exposure) []string {
 	keepalive := "-"
 	if a.LastKeepalive > 0 {
 		t := time.Unix(a.LastKeepalive, 0)
-		keepalive = screen.FormatTime(&t)
+		keepalive = terminal.FormatTime(&t)
 	}
 	cells := []string{
 		a.ID,
 		a.Name,
-		screen.OrDash(a.IP),
-		screen.OrDash(a.Status),
-		screen.OrDash(a.Node),
-		screen.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
-		screen.OrDash(strings.Join(a.Groups, ",")),
+		terminal.OrDash(a.IP),
+		terminal.OrDash(a.Status),
+		terminal.OrDash(a.Node),
+		terminal.OrDash(strings.TrimPrefix(a.Version, "Wazuh ")),
+		terminal.OrDash(strings.Join(a.Groups, ",")),
 		keepalive,
 		a.System,
 	}
@@ -189,7 +189,7 @@ func agentRow(a agentreader.Agent, x *exposure) []string {
 func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Reader) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
-	sheet.WriteRow(out, []string{
+	safecsv.WriteRow(out, []string{
 		"id", "name", "address", "state", "node", "version", "groups",
 		"last_keepalive", "system", "fixable_cves", "exploited", "scan_notes",
 	})
@@ -202,19 +202,19 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 			notes = cmp.Or(x.NotScanned, strings.Join(x.Notes, "; "))
 		}
 		counts := x.cells()
-		sheet.WriteRow(out, []string{
+		safecsv.WriteRow(out, []string{
 			a.ID,
-			sheet.Text(a.Name),
-			sheet.Text(a.IP),
+			safecsv.Text(a.Name),
+			safecsv.Text(a.IP),
 			a.Status,
-			sheet.Text(a.Node),
-			sheet.Text(a.Version),
-			sheet.Text(strings.Join(a.Groups, ",")),
+			safecsv.Text(a.Node),
+			safecsv.Text(a.Version),
+			safecsv.Text(strings.Join(a.Groups, ",")),
 			keepalive,
-			sheet.Text(a.System),
+			safecsv.Text(a.System),
 			counts[0],
 			counts[1],
-			sheet.Text(notes),
+			safecsv.Text(notes),
 		})
 		return nil
 	})
@@ -226,7 +226,7 @@ func (v *agentView) writeCSV(ctx context.Context, w io.Writer, r *agentreader.Re
 
 // writeCounts prints the table of agent counts.
 func (v *agentView) writeCounts(w io.Writer, c agentreader.Counts) error {
-	if _, err := io.WriteString(w, countTable(c, screen.New(w).Width())); err != nil {
+	if _, err := io.WriteString(w, countTable(c, terminal.New(w).Width())); err != nil {
 		return fmt.Errorf("write the counts: %w", err)
 	}
 	return nil
@@ -235,10 +235,10 @@ func (v *agentView) writeCounts(w io.Writer, c agentreader.Counts) error {
 // countTable renders the agent counts by state, with one row per node and a total row.
 func countTable(c agentreader.Counts, width int) string {
 	statuses := agentreader.Statuses()
-	columns := make([]screen.Column, 0, 2+len(statuses))
-	columns = append(columns, screen.Column{Title: "node"}, screen.Column{Title: "agents", Right: true})
+	columns := make([]terminal.Column, 0, 2+len(statuses))
+	columns = append(columns, terminal.Column{Title: "node"}, terminal.Column{Title: "agents", Right: true})
 	for _, status := range statuses {
-		columns = append(columns, screen.Column{Title: strings.ReplaceAll(status, "_", " "), Right: true})
+		columns = append(columns, terminal.Column{Title: strings.ReplaceAll(status, "_", " "), Right: true})
 	}
 	line := func(name string, total int, by map[string]int) []string {
 		cells := append(make([]string, 0, 2+len(statuses)), name, strconv.Itoa(total))
@@ -253,7 +253,7 @@ func countTable(c agentreader.Counts, width int) string {
 		for _, n := range c.ByNode[node] {
 			total += n
 		}
-		rows = append(rows, line(screen.OrDash(node), total, c.ByNode[node]))
+		rows = append(rows, line(terminal.OrDash(node), total, c.ByNode[node]))
 	}
-	return screen.Table(columns, append(rows, line("all", c.Total, c.ByStatus)), width)
+	return terminal.Table(columns, append(rows, line("all", c.Total, c.ByStatus)), width)
 }

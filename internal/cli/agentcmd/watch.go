@@ -11,7 +11,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // watchRows is the maximum number of agents that --watch lists below the counts.
@@ -34,7 +34,7 @@ func (c *agentsListCmd) watch(e *command.Env, open func() (*agentreader.Reader, 
 	reader := &reopeningReader{open: open}
 	defer reader.close()
 	fetch := func() agentSnapshot { return v.snapshot(e.Ctx, reader) }
-	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, p agentSnapshot) error {
+	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *terminal.Screen, p agentSnapshot) error {
 		switch {
 		case c.JSON:
 			return command.WriteLine(e.Out, p)
@@ -73,7 +73,7 @@ func (v *agentView) snapshot(ctx context.Context, r *reopeningReader) agentSnaps
 		return err
 	})
 	if err != nil {
-		p.Error = screen.OneLine(err.Error())
+		p.Error = terminal.OneLine(err.Error())
 	}
 	return p
 }
@@ -91,7 +91,7 @@ func (v *agentView) render(p agentSnapshot, width int) string {
 	}
 	b.WriteString("\n" + agentTable(rows, width))
 	if len(rows) < p.Total {
-		fmt.Fprintf(&b, "%d of %s", len(rows), screen.Plural(p.Total, "agent"))
+		fmt.Fprintf(&b, "%d of %s", len(rows), terminal.Plural(p.Total, "agent"))
 	}
 	return strings.TrimSuffix(b.String(), "\n")
 }

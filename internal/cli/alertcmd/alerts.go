@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/delivery"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Alerts groups the subcommands of "testudo alerts".
@@ -96,14 +96,14 @@ func describeChain(c *daily.Chain) string {
 	if c.Days > 0 {
 		result := "intact"
 		if len(c.Problems) > 0 {
-			result = screen.Plural(len(c.Problems), "problem")
+			result = terminal.Plural(len(c.Problems), "problem")
 		}
-		line = fmt.Sprintf("%s; checked %s from %s to %s", result, screen.Plural(c.Days, "day"), c.First, c.Last)
+		line = fmt.Sprintf("%s; checked %s from %s to %s", result, terminal.Plural(c.Days, "day"), c.First, c.Last)
 	} else if len(c.Problems) > 0 {
-		line = screen.Plural(len(c.Problems), "problem") + "; " + line
+		line = terminal.Plural(len(c.Problems), "problem") + "; " + line
 	}
 	if c.Unsigned > 0 {
-		line += "; " + screen.Plural(c.Unsigned, "day") + " not signed"
+		line += "; " + terminal.Plural(c.Unsigned, "day") + " not signed"
 	}
 	return line
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsCountCmd implements "testudo alerts count".
@@ -60,7 +60,7 @@ func (s *alertSearch) printCounts(asJSON bool, table func(a *alertsearch.Answer,
 	case asJSON:
 		err = command.WritePlainJSON(s.Out, a)
 	case a.Totals.All > 0:
-		err = s.Print(table(a, screen.New(s.Out).Width()))
+		err = s.Print(table(a, terminal.New(s.Out).Width()))
 	}
 	if err != nil {
 		return err
@@ -87,7 +87,7 @@ func intervalTable(a *alertsearch.Answer, width int) string {
 	}
 	step := (time.Duration(a.IntervalSeconds) * time.Second).String()
 	step = strings.Replace(strings.Replace(step, "m0s", "m", 1), "h0m", "h", 1)
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "from (UTC)"},
 		{Title: "all", Right: true},
 		{Title: "high", Right: true},
@@ -142,21 +142,21 @@ func (c *alertsTopCmd) Run(e *command.Env) error {
 func topTables(a *alertsearch.Answer, width int) string {
 	tables := make([]string, 0, len(a.Fields))
 	for _, top := range a.Fields {
-		columns := []screen.Column{{Title: "count", Right: true}, {Title: screen.Printable(top.Field)}}
+		columns := []terminal.Column{{Title: "count", Right: true}, {Title: terminal.Printable(top.Field)}}
 		rows := make([][]string, 0, len(top.Values))
 		for _, v := range top.Values {
 			if v.Label != "" && len(columns) == 2 {
-				columns = append(columns, screen.Column{Title: "name"})
+				columns = append(columns, terminal.Column{Title: "name"})
 				if strings.HasPrefix(top.Field, "rule") {
 					columns[2].Title = "description"
 				}
 			}
-			rows = append(rows, []string{strconv.Itoa(v.Count), screen.Printable(v.Value), screen.Printable(v.Label)})
+			rows = append(rows, []string{strconv.Itoa(v.Count), terminal.Printable(v.Value), terminal.Printable(v.Label)})
 		}
 		for i := range rows {
 			rows[i] = rows[i][:len(columns)]
 		}
-		tables = append(tables, screen.Table(columns, rows, width))
+		tables = append(tables, terminal.Table(columns, rows, width))
 	}
 	return strings.Join(tables, "\n")
 }

@@ -5,9 +5,9 @@ import (
 
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsGapsCmd groups the subcommands of "testudo alerts gaps".
@@ -20,7 +20,7 @@ type gapsListCmd struct{ command.ClusterFlags }
 
 // Run prints the gaps.
 func (c *gapsListCmd) Run(e *command.Env) error {
-	return showGaps(e, &c.ClusterFlags, holdings.Request{})
+	return showGaps(e, &c.ClusterFlags, alertcoverage.Request{})
 }
 
 type gapsAcceptCmd struct {
@@ -39,7 +39,7 @@ func (c *gapsAcceptCmd) Validate() error {
 
 // Run accepts gaps, and prints all.
 func (c *gapsAcceptCmd) Run(e *command.Env) error {
-	return showGaps(e, &c.ClusterFlags, holdings.Request{Accept: c.Node, AcceptAll: c.All})
+	return showGaps(e, &c.ClusterFlags, alertcoverage.Request{Accept: c.Node, AcceptAll: c.All})
 }
 
 var causeTexts = map[alertapi.Cause]string{
@@ -49,12 +49,12 @@ var causeTexts = map[alertapi.Cause]string{
 	alertapi.Unanalysed: "a damaged spool",
 }
 
-func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) error {
+func showGaps(e *command.Env, flags *command.ClusterFlags, q alertcoverage.Request) error {
 	client, where, err := flags.Connect(e)
 	if err != nil {
 		return err
 	}
-	report, err := ctl.Send(e.Ctx, client, holdings.Command, q)
+	report, err := ctl.Send(e.Ctx, client, alertcoverage.Command, q)
 	switch {
 	case err != nil:
 		return command.WithRemedy(err, where)
@@ -67,7 +67,7 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q holdings.Request) e
 }
 
 // gapsText returns the table of gaps, and what to do about them.
-func gapsText(report holdings.Report, width int) string {
+func gapsText(report alertcoverage.Report, width int) string {
 	advice := ""
 	rows := make([][]string, len(report.Gaps))
 	for i, gap := range report.Gaps {
@@ -80,17 +80,17 @@ func gapsText(report holdings.Report, width int) string {
 			state = "open"
 			advice = "\nAn open gap makes searches incomplete. Put its files back, or run 'testudo alerts gaps accept NODE'.\n"
 		}
-		rows[i] = []string{screen.Printable(gap.Node), from, alertTime(gap.Until), screen.OrDash(causeTexts[gap.Cause]), state}
+		rows[i] = []string{terminal.Printable(gap.Node), from, alertTime(gap.Until), terminal.OrDash(causeTexts[gap.Cause]), state}
 	}
 	if report.Note != "" {
-		advice = "\n" + screen.Printable(report.Note) + "\n"
+		advice = "\n" + terminal.Printable(report.Note) + "\n"
 	}
-	columns := []screen.Column{
+	columns := []terminal.Column{
 		{Title: "Node"},
 		{Title: "From (UTC)"},
 		{Title: "Until (UTC)"},
 		{Title: "Cause"},
 		{Title: "State"},
 	}
-	return screen.Table(columns, rows, width) + advice
+	return terminal.Table(columns, rows, width) + advice
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsInboxCmd implements "testudo alerts inbox".
@@ -71,10 +71,10 @@ func (c *alertsInboxCmd) table(a *alertsearch.Answer, _ int) string {
 		g := &a.Groups[i]
 		rows[i] = []string{
 			alertsource.IDOf(g, c.State).String(), strconv.Itoa(g.Level), strconv.Itoa(g.Count), alertTime(g.Last),
-			screen.Printable(g.AgentName), screen.Printable(describeStanding(g.Inbox)), screen.Printable(g.Description),
+			terminal.Printable(g.AgentName), terminal.Printable(describeStanding(g.Inbox)), terminal.Printable(g.Description),
 		}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "ID"}, {Title: "level", Right: true}, {Title: "count", Right: true}, {Title: "last (UTC)"},
 		{Title: "agent"}, {Title: "state"}, {Title: "description"},
 	}, rows, 0) // a wrapped ID couldn't be copied
@@ -94,7 +94,7 @@ func describeStanding(s *inbox.Standing) string {
 		text = "reopened"
 	}
 	if s.Notes > 0 {
-		text += ", " + screen.Plural(s.Notes, "note")
+		text += ", " + terminal.Plural(s.Notes, "note")
 	}
 	return text
 }

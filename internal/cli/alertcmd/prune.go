@@ -10,13 +10,13 @@ import (
 
 	"testudo/internal/analysis/daily"
 	"testudo/internal/cli/command"
-	"testudo/internal/feature/pruning"
+	"testudo/internal/feature/alertprune"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsPruneCmd implements "testudo alerts prune".
@@ -31,7 +31,7 @@ type alertsPruneCmd struct {
 // pruneReport is the JSON output of "testudo alerts prune".
 type pruneReport struct {
 	Deleted bool `json:"deleted"` // false if the files are only listed
-	pruning.Report
+	alertprune.Report
 }
 
 // Validate checks --keep.
@@ -48,7 +48,7 @@ func (c *alertsPruneCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	plan, err := send(pruning.Request{Node: c.Node, Order: daily.Order{Keep: c.Keep}})
+	plan, err := send(alertprune.Request{Node: c.Node, Order: daily.Order{Keep: c.Keep}})
 	if err != nil {
 		return err
 	}
@@ -69,19 +69,19 @@ func (c *alertsPruneCmd) Run(e *command.Env) error {
 }
 
 // carryOut makes one node delete the files that the operator has confirmed.
-func (c *alertsPruneCmd) carryOut(send pruneSender, planned pruning.Result) pruning.Result {
+func (c *alertsPruneCmd) carryOut(send pruneSender, planned alertprune.Result) alertprune.Result {
 	order := daily.Order{Keep: c.Keep, Consent: planned.Consent()}
-	done, err := send(pruning.Request{Node: planned.Node, Order: order})
+	done, err := send(alertprune.Request{Node: planned.Node, Order: order})
 	if err != nil || len(done.Nodes) != 1 {
-		return pruning.Result{Node: planned.Node, Failure: fmt.Sprintf("it is unknown which files it has deleted: %v", err)}
+		return alertprune.Result{Node: planned.Node, Failure: fmt.Sprintf("it is unknown which files it has deleted: %v", err)}
 	}
 	return done.Nodes[0]
 }
 
-func hasWork(r pruning.Result) bool { return r.Failure == "" && len(r.Heaps)+len(r.Waiting) > 0 }
+func hasWork(r alertprune.Result) bool { return r.Failure == "" && len(r.Heaps)+len(r.Waiting) > 0 }
 
 // pruneSender passes a request to the cluster, or to the files of a stopped node.
-type pruneSender func(pruning.Request) (pruning.Report, error)
+type pruneSender func(alertprune.Request) (alertprune.Report, error)
 
 func (c *alertsPruneCmd) sender(e *command.Env) (pruneSender, error) {
 	target, err := c.Target(e, c.HomeFlag)
@@ -95,9 +95,9 @@ func (c *alertsPruneCmd) sender(e *command.Env) (pruneSender, error) {
 	if way == ctl.ByFiles {
 		return c.stoppedSender(e, target)
 	}
-	return func(r pruning.Request) (pruning.Report, error) {
-		report, err := ctl.Send(e.Ctx, target.Client, pruning.Command, r)
-		if fault.Has(err, fault.NotConnected) && way == ctl.ByNode {
+	return func(r alertprune.Request) (alertprune.Report, error) {
+		report, err := ctl.Send(e.Ctx, target.Client, alertprune.Command, r)
+		if errcode.Has(err, errcode.NotConnected) && way == ctl.ByNode {
 			return report, errors.New("this node has no master; to prune only its own files, give its name with --node")
 		}
 		return report, target.Advise(err)
@@ -109,17 +109,17 @@ func (c *alertsPruneCmd) stoppedSender(e *command.Env, target ctl.Target) (prune
 	if config.HasErrors(problems) && len(c.Keep) == 0 {
 		return nil, errors.New("the retention is unknown, because the settings have errors; see 'testudo node -t', or give --keep")
 	}
-	node := pruning.Stopped(cfg)
+	node := alertprune.Stopped(cfg)
 	if c.Node != "" && c.Node != node.Name {
 		return nil, fmt.Errorf("%s isn't running, so it can only prune its own files", node.Name)
 	}
 	target.Warn("%s isn't running, so this covers only its own files", node.Name)
-	return func(r pruning.Request) (pruning.Report, error) {
+	return func(r alertprune.Request) (alertprune.Report, error) {
 		// Don't take the home's lock, because that needs disk space.
 		if _, isRunning := home.LockHolder(target.Where); isRunning {
-			return pruning.Report{}, errors.New("the node is starting; repeat the command")
+			return alertprune.Report{}, errors.New("the node is starting; repeat the command")
 		}
-		return pruning.Report{Nodes: []pruning.Result{node.Prune(e.Ctx, r.Order)}}, nil
+		return alertprune.Report{Nodes: []alertprune.Result{node.Prune(e.Ctx, r.Order)}}, nil
 	}, nil
 }
 
@@ -130,7 +130,7 @@ func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) erro
 		r.Nodes[i].Heaps = command.OrEmpty(r.Nodes[i].Heaps)
 	}
 	err := e.Show(c.JSON, r, text)
-	hasFailed := func(n pruning.Result) bool { return n.Failure != "" }
+	hasFailed := func(n alertprune.Result) bool { return n.Failure != "" }
 	if err == nil && slices.ContainsFunc(r.Nodes, hasFailed) {
 		return command.CodeError(command.ExitIncomplete)
 	}
@@ -138,27 +138,27 @@ func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) erro
 }
 
 // planText returns the table of the files that would go, and a line for each node.
-func planText(plan pruning.Report, width int) string {
+func planText(plan alertprune.Report, width int) string {
 	var rows [][]string
 	var lines strings.Builder
 	for _, n := range plan.Nodes {
 		for _, h := range n.Heaps {
 			rows = append(rows, []string{
-				screen.Printable(n.Node),
-				screen.Printable(h.Kind),
+				terminal.Printable(n.Node),
+				terminal.Printable(h.Kind),
 				h.First.Date().Format(time.DateOnly),
 				h.Last.Date().Format(time.DateOnly),
 				strconv.Itoa(h.Days),
-				screen.Size(h.Bytes),
-				screen.OrDash(screen.Printable(strings.Join(h.Undelivered, ", "))),
+				terminal.Size(h.Bytes),
+				terminal.OrDash(terminal.Printable(strings.Join(h.Undelivered, ", "))),
 			})
 		}
-		lines.WriteString(screen.Printable(n.Node+planLine(n)) + "\n")
+		lines.WriteString(terminal.Printable(n.Node+planLine(n)) + "\n")
 	}
 	if rows == nil {
 		return lines.String()
 	}
-	columns := []screen.Column{
+	columns := []terminal.Column{
 		{Title: "Node"},
 		{Title: "Files"},
 		{Title: "From"},
@@ -167,19 +167,19 @@ func planText(plan pruning.Report, width int) string {
 		{Title: "Size", Right: true},
 		{Title: "Not yet sent to"},
 	}
-	return screen.Table(columns, rows, width) + "\n" + lines.String()
+	return terminal.Table(columns, rows, width) + "\n" + lines.String()
 }
 
-func planLine(n pruning.Result) string {
+func planLine(n alertprune.Result) string {
 	switch {
 	case n.Failure != "":
 		return " is left out: " + n.Failure + "."
 	case len(n.Limits) == 0:
-		return " has no retention, and keeps " + screen.Size(n.Stored) + ". To delete old files, give --keep."
+		return " has no retention, and keeps " + terminal.Size(n.Stored) + ". To delete old files, give --keep."
 	}
-	line := fmt.Sprintf(" would delete %s of %s.", screen.Size(totalBytes(n)), screen.Size(n.Stored))
+	line := fmt.Sprintf(" would delete %s of %s.", terminal.Size(totalBytes(n)), terminal.Size(n.Stored))
 	if len(n.Heaps) == 0 {
-		line = " has nothing to delete, and keeps " + screen.Size(n.Stored) + "."
+		line = " has nothing to delete, and keeps " + terminal.Size(n.Stored) + "."
 	}
 	if n.IsOver {
 		line += " Today's open files alone exceed the limit. This command leaves them, but the setting " + config.MaxSizeSetting +
@@ -191,10 +191,10 @@ func planLine(n pruning.Result) string {
 	return line
 }
 
-func prunedText(done pruning.Report) string {
+func prunedText(done alertprune.Report) string {
 	var lines strings.Builder
 	for _, n := range done.Nodes {
-		line := fmt.Sprintf("%s has deleted %s.", n.Node, screen.Size(totalBytes(n)))
+		line := fmt.Sprintf("%s has deleted %s.", n.Node, terminal.Size(totalBytes(n)))
 		switch {
 		case n.Failure != "" && len(n.Heaps) == 0:
 			line = n.Node + " isn't pruned: " + n.Failure + "."
@@ -203,12 +203,12 @@ func prunedText(done pruning.Report) string {
 		case len(n.Waiting) > 0:
 			line += " Its retention is in force."
 		}
-		lines.WriteString(screen.Printable(line) + "\n")
+		lines.WriteString(terminal.Printable(line) + "\n")
 	}
 	return lines.String()
 }
 
-func totalBytes(n pruning.Result) (sum int64) {
+func totalBytes(n alertprune.Result) (sum int64) {
 	for _, h := range n.Heaps {
 		sum += h.Bytes
 	}

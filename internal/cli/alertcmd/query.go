@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // queryHelp is the paragraph of help for the commands that take a query.
@@ -51,7 +51,7 @@ func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 	if mistake, ok := errors.AsType[*alertquery.Error](err); ok {
 		line, carets := mistake.Mark()
 		fmt.Fprintf(e.Err, "testudo: the query has a mistake:\n  %s\n  %s\n%s\n",
-			screen.Printable(line), carets, screen.Printable(mistake.Reason))
+			terminal.Printable(line), carets, terminal.Printable(mistake.Reason))
 		return command.CodeError(command.ExitUsage)
 	}
 	if err != nil {

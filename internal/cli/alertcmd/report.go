@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/api/page"
-	"testudo/internal/api/page/report"
+	"testudo/internal/api/webui"
+	"testudo/internal/api/webui/report"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/owned"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Report implements "testudo report".
@@ -42,7 +42,7 @@ func (c *Report) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	status := screen.New(e.Err)
+	status := terminal.New(e.Err)
 	found, err := collectReport(e.Ctx, node, scope, status)
 	if err != nil {
 		return err
@@ -54,11 +54,11 @@ func (c *Report) Run(e *command.Env) error {
 		return err
 	}
 	if found.Updates.IsOff {
-		status.Linef("testudo: What to patch: %s", screen.OneLine(found.Updates.Failure))
+		status.Linef("testudo: What to patch: %s", terminal.OneLine(found.Updates.Failure))
 	}
 	lacks := found.Lacks()
 	for _, l := range lacks {
-		status.Linef("testudo: %s: %s", strings.Join(l.Sections, ", "), screen.OneLine(l.Text))
+		status.Linef("testudo: %s: %s", strings.Join(l.Sections, ", "), terminal.OneLine(l.Text))
 	}
 	if len(lacks) > 0 {
 		return command.CodeError(command.ExitIncomplete)
@@ -71,21 +71,21 @@ func (c *Report) write(e *command.Env, node ctl.Target, r *report.Report) error 
 	if node.IsRemote() {
 		origin = node.Where + ", with the permissions of " + cmp.Or(c.User, userdb.DefaultUsers[0])
 	}
-	html, err := page.ReportFile(r, origin)
+	html, err := webui.ReportFile(r, origin)
 	if err != nil {
 		return err
 	}
-	if c.File == "-" || c.File == "" && !screen.New(e.Out).Terminal() {
+	if c.File == "-" || c.File == "" && !terminal.New(e.Out).Terminal() {
 		return e.Print(string(html))
 	}
 	file := cmp.Or(c.File, r.Made.Format("report-20060102-150405.html"))
 	if err := owned.WriteFile(file, html, 0o640); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
-	return e.Print("Wrote " + screen.Printable(file) + ".\n")
+	return e.Print("Wrote " + terminal.Printable(file) + ".\n")
 }
 
-func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, status *screen.Screen) (*report.Report, error) {
+func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, status *terminal.Screen) (*report.Report, error) {
 	alerts := alertsource.Open(node)
 	defer alerts.Close()
 	defer status.Live("")

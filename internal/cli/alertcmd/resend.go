@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/delivery"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsResendCmd implements "testudo alerts resend".
@@ -69,16 +69,16 @@ func (c *alertsResendCmd) Run(e *command.Env) error {
 
 func resendText(r *delivery.ResendReport, noun string) string {
 	if r.OK && r.Added+r.Known == 0 {
-		return "This node has no " + noun + " of that time for " + screen.Printable(r.Destination) + ".\n"
+		return "This node has no " + noun + " of that time for " + terminal.Printable(r.Destination) + ".\n"
 	}
 	var b strings.Builder
 	if r.IsIndexer() {
 		fmt.Fprintf(&b, "Added to the index: %d. Already there: %d.\n", r.Added, r.Known)
 	} else {
-		fmt.Fprintf(&b, "Sent to %s: %d.\n", screen.Printable(r.Destination), r.Added)
+		fmt.Fprintf(&b, "Sent to %s: %d.\n", terminal.Printable(r.Destination), r.Added)
 	}
 	for _, field := range sorted.Keys(r.Fallbacks) {
-		fmt.Fprintf(&b, "Added in a reduced form because of %s: %d.\n", screen.Printable(field), r.Fallbacks[field])
+		fmt.Fprintf(&b, "Added in a reduced form because of %s: %d.\n", terminal.Printable(field), r.Fallbacks[field])
 	}
 	if !r.OK {
 		fmt.Fprintf(&b, "Refused: %d. Damaged records and files: %d.\n", r.Failed, r.Unreadable)

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertSearch runs the requests of one command. It writes everything but the results to
@@ -21,14 +21,14 @@ type alertSearch struct {
 	*command.Env
 	source  *alertsource.Source
 	request alertsearch.Request
-	status  *screen.Screen
+	status  *terminal.Screen
 
 	printed      map[string]bool // the gaps and notes that have been printed
 	isIncomplete bool
 }
 
 func newAlertSearch(e *command.Env, source *alertsource.Source, r alertsearch.Request) *alertSearch {
-	return &alertSearch{Env: e, source: source, request: r, status: screen.New(e.Err), printed: map[string]bool{}}
+	return &alertSearch{Env: e, source: source, request: r, status: terminal.New(e.Err), printed: map[string]bool{}}
 }
 
 // finish runs the search to its end, and shows its progress.
@@ -38,7 +38,7 @@ func (s *alertSearch) finish() (*alertsearch.Answer, error) {
 }
 
 // showProgress returns a function that shows which share of a search is done.
-func showProgress(status *screen.Screen) func(done float64) {
+func showProgress(status *terminal.Screen) func(done float64) {
 	return func(done float64) { status.Live(fmt.Sprintf("Searching: %.0f %%. Ctrl-C cancels.", 100*done)) }
 }
 
@@ -57,7 +57,7 @@ func (s *alertSearch) warn(a *alertsearch.Answer) {
 	}
 }
 
-func (s *alertSearch) say(line string) { s.status.Linef("%s", screen.OneLine(line)) }
+func (s *alertSearch) say(line string) { s.status.Linef("%s", terminal.OneLine(line)) }
 
 // summarise says how many alerts the search has found, and where it has looked. more follows
 // that sentence.
@@ -70,7 +70,7 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 	if r.State != "" && r.State != inbox.All && !slices.ContainsFunc(a.Notes, alertapi.IgnoresState) {
 		noun = string(r.State) + " " + noun
 	}
-	text := screen.Plural(found, noun)
+	text := terminal.Plural(found, noun)
 	if r.Query != "" {
 		text += " for [" + r.Query + "]"
 	}

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsShowCmd implements "testudo alerts show".
@@ -62,7 +62,7 @@ func (c *alertsShowCmd) print(s *alertSearch) error {
 	return s.outcome()
 }
 
-// alertFields returns a line for each value of an alert. It isn't a screen.Table, which would
+// alertFields returns a line for each value of an alert. It isn't a terminal.Table, which would
 // wrap logs and so spoil copying them.
 func alertFields(item *alertsearch.Item) string {
 	const widest = 32 // a longer name pushes its own value aside
@@ -79,9 +79,9 @@ func alertFields(item *alertsearch.Item) string {
 	}
 	var b strings.Builder
 	for _, f := range fields {
-		name := screen.Printable(f[0])
+		name := terminal.Printable(f[0])
 		for line := range strings.SplitSeq(strings.ReplaceAll(f[1], "\r\n", "\n"), "\n") {
-			fmt.Fprintf(&b, "%-*s  %s\n", width, name, screen.Printable(strings.ReplaceAll(line, "\t", " ")))
+			fmt.Fprintf(&b, "%-*s  %s\n", width, name, terminal.Printable(strings.ReplaceAll(line, "\t", " ")))
 			name = ""
 		}
 	}

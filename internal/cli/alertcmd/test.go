@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/delivery"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alertsTestCmd implements "testudo alerts test".
@@ -43,7 +43,7 @@ func (c *alertsTestCmd) Run(e *command.Env) error {
 
 func sampleText(r *delivery.SampleReport, level int) string {
 	var b strings.Builder
-	line := func(mark, text string) { fmt.Fprintf(&b, "%-6s  %s\n", mark, screen.Printable(text)) }
+	line := func(mark, text string) { fmt.Fprintf(&b, "%-6s  %s\n", mark, terminal.Printable(text)) }
 	fmt.Fprintf(&b, "Sample alert: rule %d, level %d, sent as user %s.\n", delivery.SampleRule, level, r.User)
 	for _, t := range r.Destinations {
 		if t.OK {

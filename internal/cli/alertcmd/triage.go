@@ -8,7 +8,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // triageFlags are the flags of the commands that change groups of alerts.
@@ -82,7 +82,7 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 		return err
 	}
 	for _, sentence := range outcome.Skipped {
-		e.Note("testudo: skipped: %s", screen.OneLine(sentence))
+		e.Note("testudo: skipped: %s", terminal.OneLine(sentence))
 	}
 	return command.CodeError(command.ExitFailed)
 }
@@ -91,10 +91,10 @@ func printEntries(e *command.Env, entries []*inbox.Entry) error {
 	var b strings.Builder
 	for _, x := range entries {
 		head := fmt.Sprintf("%s UTC  %s %s %s of rule %d on %s: %s",
-			alertTime(x.Time), x.User, x.Action.Done(), screen.Plural(x.Count, "alert"), x.Rule, x.AgentName, x.Description)
-		b.WriteString(screen.Printable(head) + "\n")
+			alertTime(x.Time), x.User, x.Action.Done(), terminal.Plural(x.Count, "alert"), x.Rule, x.AgentName, x.Description)
+		b.WriteString(terminal.Printable(head) + "\n")
 		for line := range strings.Lines(x.Text) {
-			b.WriteString("    " + screen.Printable(strings.TrimSuffix(line, "\n")) + "\n")
+			b.WriteString("    " + terminal.Printable(strings.TrimSuffix(line, "\n")) + "\n")
 		}
 	}
 	return e.Print(b.String())

@@ -10,10 +10,10 @@ import (
 
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
-// alertLines prints alerts as they arrive, one a line. Unlike screen.Table it can't know all rows
+// alertLines prints alerts as they arrive, one a line. Unlike terminal.Table it can't know all rows
 // in advance, so a column widens when a later cell needs that.
 type alertLines struct {
 	*command.Env
@@ -56,9 +56,9 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 			alertTime(a.Time),
 			strconv.Itoa(a.Level),
 			rule,
-			screen.OrDash(a.AgentName),
+			terminal.OrDash(a.AgentName),
 			a.Reference,
-			screen.OrDash(text),
+			terminal.OrDash(text),
 		})
 	}
 	for _, row := range rows {
@@ -69,9 +69,9 @@ func (l *alertLines) write(items []alertsearch.Item) error {
 	var b strings.Builder
 	for _, row := range rows {
 		for i, width := range l.widths {
-			fmt.Fprintf(&b, "%-*s  ", width, screen.Printable(row[i]))
+			fmt.Fprintf(&b, "%-*s  ", width, terminal.Printable(row[i]))
 		}
-		b.WriteString(screen.Printable(row[len(l.widths)]) + "\n")
+		b.WriteString(terminal.Printable(row[len(l.widths)]) + "\n")
 	}
 	return l.Print(b.String())
 }

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // apiFlags select a node's HTTP API, either by --url or by the node's home directory.
@@ -83,7 +83,7 @@ func (c *apiTokenCmd) Run(e *command.Env) error {
 		if err != nil {
 			return err
 		}
-		return e.Print(screen.Printable(token) + "\n")
+		return e.Print(terminal.Printable(token) + "\n")
 	})
 }
 
@@ -133,7 +133,7 @@ func printAnswer(e *command.Env, op *contract.Operation, answer []byte) error {
 	isJSON := json.Unmarshal(answer, &envelope) == nil
 	isFile := op.RawType != "" && envelope.Error == nil
 	if !isJSON || isFile {
-		if screen.New(e.Out).Terminal() {
+		if terminal.New(e.Out).Terminal() {
 			return e.Print(string(answer))
 		}
 		_, err := e.Out.Write(answer)

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/useradmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 type usersClaimsCmd struct {
@@ -52,7 +52,7 @@ func (c *usersClaimsCmd) Run(e *command.Env) error {
 			return command.WriteJSON(e.Out, grant)
 		}
 		roles := cmp.Or(strings.Join(grant.Roles, ", "), "(none)")
-		return e.Print(fmt.Sprintf("Roles for %s: %s\n", screen.Printable(grant.Claim), screen.Printable(roles)))
+		return e.Print(fmt.Sprintf("Roles for %s: %s\n", terminal.Printable(grant.Claim), terminal.Printable(roles)))
 	})
 }
 
@@ -71,9 +71,9 @@ func (c *usersClaimsCmd) list(e *command.Env, d *useradmin.Directory) error {
 	for i, grant := range grants {
 		rows[i] = []string{
 			strconv.Itoa(grant.ID),
-			screen.Printable(grant.Claim),
-			screen.Printable(strings.Join(grant.Roles, ", ")),
+			terminal.Printable(grant.Claim),
+			terminal.Printable(strings.Join(grant.Roles, ", ")),
 		}
 	}
-	return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "claim"}, {Title: "roles"}}, rows)
+	return e.PrintTable([]terminal.Column{{Title: "id"}, {Title: "claim"}, {Title: "roles"}}, rows)
 }

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/useradmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // usersPasswordCmd implements "testudo users password", and "testudo api password".
@@ -36,7 +36,7 @@ func (c *usersPasswordCmd) Run(e *command.Env) error {
 			return fmt.Errorf("the master hasn't confirmed the password: %w", err)
 		}
 
-		name := screen.Printable(c.Name)
+		name := terminal.Printable(c.Name)
 		switch {
 		case c.JSON:
 			return command.WriteJSON(e.Out, userdb.Credential{User: c.Name, Password: c.shown(text)})

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/useradmin"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Users holds the subcommands of "testudo users", which manage the API's users (docs/users.md).
@@ -80,7 +80,7 @@ func (r userReport) roles() string {
 	if userdb.IsPerson(r.User) {
 		return "(from claims)"
 	}
-	return screen.Printable(cmp.Or(strings.Join(r.Roles, ", "), "(none)"))
+	return terminal.Printable(cmp.Or(strings.Join(r.Roles, ", "), "(none)"))
 }
 
 type usersListCmd struct{ usersFlags }
@@ -92,12 +92,12 @@ func (c *usersListCmd) Run(e *command.Env) error {
 		rows := make([][]string, len(d.Users))
 		for i, u := range d.Users {
 			users[i] = reportOf(d, u)
-			rows[i] = []string{strconv.Itoa(u.ID), screen.Printable(u.Username), users[i].roles()}
+			rows[i] = []string{strconv.Itoa(u.ID), terminal.Printable(u.Username), users[i].roles()}
 		}
 		if c.JSON {
 			return command.WriteJSON(e.Out, map[string]any{"users": users})
 		}
-		return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "user"}, {Title: "roles"}}, rows)
+		return e.PrintTable([]terminal.Column{{Title: "id"}, {Title: "user"}, {Title: "roles"}}, rows)
 	})
 }
 
@@ -123,7 +123,7 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 
 // text returns the output of "testudo users show".
 func (r userReport) text(width int) string {
-	text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", screen.Printable(r.User), r.ID, r.roles())
+	text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", terminal.Printable(r.User), r.ID, r.roles())
 	if r.RunAs {
 		text += "May log in on behalf of others (run_as).\n"
 	}
@@ -132,12 +132,12 @@ func (r userReport) text(width int) string {
 	}
 	rows := make([][]string, len(r.Policies))
 	for i, p := range r.Policies {
-		actions := screen.Printable(strings.Join(p.Actions, " "))
-		resources := screen.Printable(strings.Join(p.Resources, " "))
+		actions := terminal.Printable(strings.Join(p.Actions, " "))
+		resources := terminal.Printable(strings.Join(p.Resources, " "))
 		rows[i] = []string{cmp.Or(p.Effect, "(hidden)"), actions, resources}
 	}
-	columns := []screen.Column{{Title: "effect"}, {Title: "actions"}, {Title: "resources"}}
-	return text + "\n" + screen.Table(columns, rows, width)
+	columns := []terminal.Column{{Title: "effect"}, {Title: "actions"}, {Title: "resources"}}
+	return text + "\n" + terminal.Table(columns, rows, width)
 }
 
 type usersAddCmd struct {
@@ -204,7 +204,7 @@ func (c *usersRemoveCmd) Run(e *command.Env) error {
 		if c.JSON {
 			return command.WriteJSON(e.Out, reportOf(d, u))
 		}
-		return e.Print(fmt.Sprintf("Removed %s; the user's tokens have ended.\n", screen.Printable(c.Name)))
+		return e.Print(fmt.Sprintf("Removed %s; the user's tokens have ended.\n", terminal.Printable(c.Name)))
 	})
 }
 
@@ -243,7 +243,7 @@ func (c *usersRolesCmd) Run(e *command.Env) error {
 		if c.JSON {
 			return command.WriteJSON(e.Out, reportOf(d, u))
 		}
-		return e.Print(fmt.Sprintf("Roles of %s: %s\n", screen.Printable(c.Name), reportOf(d, u).roles()))
+		return e.Print(fmt.Sprintf("Roles of %s: %s\n", terminal.Printable(c.Name), reportOf(d, u).roles()))
 	})
 }
 
@@ -253,10 +253,10 @@ func (c *usersRolesCmd) list(e *command.Env, d *useradmin.Directory) error {
 	for i, role := range d.Roles {
 		users := useradmin.NamesOf(d.Users, role.Users)
 		roles[i] = map[string]any{"id": role.ID, "role": role.Name, "users": users}
-		rows[i] = []string{strconv.Itoa(role.ID), screen.Printable(role.Name), screen.Printable(strings.Join(users, ", "))}
+		rows[i] = []string{strconv.Itoa(role.ID), terminal.Printable(role.Name), terminal.Printable(strings.Join(users, ", "))}
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, map[string]any{"roles": roles})
 	}
-	return e.PrintTable([]screen.Column{{Title: "id"}, {Title: "role"}, {Title: "users"}}, rows)
+	return e.PrintTable([]terminal.Column{{Title: "id"}, {Title: "role"}, {Title: "users"}}, rows)
 }

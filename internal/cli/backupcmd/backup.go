@@ -14,7 +14,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Backup implements "testudo backup".
@@ -65,7 +65,7 @@ func (c *Backup) Run(e *command.Env) error {
 		return command.WriteJSON(out, report)
 	}
 	_, err = fmt.Fprintf(out, "Wrote and verified %s (%s). It holds keys, so keep it secret.\n%s",
-		report.File, screen.Size(report.Bytes), archiveText(report))
+		report.File, terminal.Size(report.Bytes), archiveText(report))
 	return err
 }
 
@@ -86,16 +86,16 @@ func stream(e *command.Env, source *recovery.Source) (*recovery.Archive, error) 
 // archiveText says what the archive holds and lacks.
 func archiveText(r *recovery.Archive) string {
 	holds := fmt.Sprintf("%s, with %s and %s",
-		screen.Plural(r.Files, "file"), screen.Plural(r.CountAgents(), "agent key"), screen.Plural(r.Databases, "database"))
+		terminal.Plural(r.Files, "file"), terminal.Plural(r.CountAgents(), "agent key"), terminal.Plural(r.Databases, "database"))
 	lacks := []string{"events that wait for the analysis, earlier backups, programs"}
 	switch {
 	case r.Kind == backup.Witness:
 		holds = "the witness's identity"
 		lacks[0] = "the replicated state; back up a master-eligible node for that"
 	case r.Alerts:
-		holds += "; " + screen.Size(r.AlertBytes) + " of stored alerts"
+		holds += "; " + terminal.Size(r.AlertBytes) + " of stored alerts"
 	case r.LeftOut.AlertBytes > 0:
-		lacks = append(lacks, screen.Size(r.LeftOut.AlertBytes)+" of stored alerts, which no other node has, and the logs")
+		lacks = append(lacks, terminal.Size(r.LeftOut.AlertBytes)+" of stored alerts, which no other node has, and the logs")
 	default:
 		lacks = append(lacks, "stored alerts and logs")
 	}
@@ -108,16 +108,16 @@ func archiveText(r *recovery.Archive) string {
 		lacks = append(lacks, "the API's users and the certificate authority; back up the master for those")
 	}
 	for _, name := range r.LeftOut.Unreadable {
-		lacks = append(lacks, screen.Printable(name)+", which the node couldn't read")
+		lacks = append(lacks, terminal.Printable(name)+", which the node couldn't read")
 	}
 	for _, link := range r.LeftOut.Links {
-		lacks = append(lacks, screen.Printable(link)+", a link to a directory")
+		lacks = append(lacks, terminal.Printable(link)+", a link to a directory")
 	}
 	return fmt.Sprintf("  Node:      %s\n  Holds:     %s\n  Left out:  %s\n",
 		origin(r), holds, strings.Join(lacks, "\n             "))
 }
 
 func origin(r *recovery.Archive) string {
-	return screen.Printable(fmt.Sprintf("%s, %s of cluster %s, at %s",
+	return terminal.Printable(fmt.Sprintf("%s, %s of cluster %s, at %s",
 		r.Node, r.Kind, r.Cluster, r.Made.Local().Format(time.DateTime)))
 }

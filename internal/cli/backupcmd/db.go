@@ -10,7 +10,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/globaldb"
 	"testudo/internal/ops/recovery"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // DB groups the subcommands of "testudo db", which maintain the agent database.
@@ -40,7 +40,7 @@ func (c *dbBackupCmd) Run(e *command.Env) error {
 	if c.JSON {
 		return command.WriteJSON(e.Out, report)
 	}
-	_, err = fmt.Fprintf(e.Out, "%s (%s)\n", report.Backup, screen.Size(report.Bytes))
+	_, err = fmt.Fprintf(e.Out, "%s (%s)\n", report.Backup, terminal.Size(report.Bytes))
 	return err
 }
 
@@ -133,9 +133,9 @@ func (c *dbListCmd) Run(e *command.Env) error {
 	}
 	rows := make([][]string, 0, len(backups))
 	for _, b := range backups {
-		rows = append(rows, []string{b.Name, b.Time, b.Kind, screen.Size(b.Bytes)})
+		rows = append(rows, []string{b.Name, b.Time, b.Kind, terminal.Size(b.Bytes)})
 	}
-	columns := []screen.Column{{Title: "backup"}, {Title: "local time"}, {Title: "kind"}, {Title: "size", Right: true}}
-	_, err = fmt.Fprint(e.Out, screen.Table(columns, rows, e.Width()))
+	columns := []terminal.Column{{Title: "backup"}, {Title: "local time"}, {Title: "kind"}, {Title: "size", Right: true}}
+	_, err = fmt.Fprint(e.Out, terminal.Table(columns, rows, e.Width()))
 	return err
 }

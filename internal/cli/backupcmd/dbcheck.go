@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/globaldb"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // dbCheckCmd implements "testudo db check".
@@ -60,6 +60,6 @@ func printCheck(e *command.Env, r *globaldb.Report) error {
 		state += ".\nThe schema is outdated; a Testudo node backs it up and upgrades it when it starts"
 	}
 	_, err := fmt.Fprintf(e.Out, "%s is intact: schema %s, %s, %s, %s; %s.\n",
-		r.File, r.Schema, screen.Plural(r.Agents, "agent"), screen.Plural(r.Groups, "group"), screen.Size(r.Bytes), state)
+		r.File, r.Schema, terminal.Plural(r.Agents, "agent"), terminal.Plural(r.Groups, "group"), terminal.Size(r.Bytes), state)
 	return err
 }

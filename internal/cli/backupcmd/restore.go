@@ -13,7 +13,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Restore implements "testudo restore".
@@ -134,7 +134,7 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 		return err
 	}
 	if report.AwaitsLedger {
-		args := screen.EscapeArg(c.File) + c.arguments()
+		args := terminal.EscapeArg(c.File) + c.arguments()
 		report.Next = append(report.Next, "The node gets the replicated state from the other master-eligible nodes. "+
 			"If none has survived, start it and run 'testudo restore "+args+" --cluster'.")
 	}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // restoreCluster makes the running node replace the replicated state with the archive's.
@@ -46,10 +46,10 @@ func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, 
 		"restore the other master-eligible nodes, or forget them and invite new ones."
 	if kept != "" {
 		message = "Took the cluster back to " + c.source() + ". " +
-			"To undo that, run 'testudo restore " + screen.EscapeArg(kept) + "' on the master."
+			"To undo that, run 'testudo restore " + terminal.EscapeArg(kept) + "' on the master."
 	}
 	report.Message = message
-	return e.Show(c.JSON, report, screen.Printable(message)+"\n") // no table: the members are still taking up their roles
+	return e.Show(c.JSON, report, terminal.Printable(message)+"\n") // no table: the members are still taking up their roles
 }
 
 // flagsError is the error for flags that don't apply to a backup of only a part of a node.

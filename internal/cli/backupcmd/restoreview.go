@@ -11,7 +11,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/ops/recovery"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // listFiles says what a restore does with files, and names the first of them.
@@ -20,9 +20,9 @@ func listFiles(verb string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	lines := []string{fmt.Sprintf("The restore %s %s:", verb, screen.Plural(len(names), "file"))}
+	lines := []string{fmt.Sprintf("The restore %s %s:", verb, terminal.Plural(len(names), "file"))}
 	for _, name := range names[:min(limit, len(names))] {
-		lines = append(lines, screen.Printable(name))
+		lines = append(lines, terminal.Printable(name))
 	}
 	if len(names) > limit {
 		lines = append(lines, fmt.Sprintf("and %d more", len(names)-limit))
@@ -73,16 +73,16 @@ func explainMaster(p *recovery.Plan) (text string) {
 
 // explainAgents says which agents lose their keys, and which get them back.
 func explainAgents(p *recovery.Plan) (text string) {
-	list := func(names []string) string { return screen.Printable(strings.Join(names, ", ")) }
+	list := func(names []string) string { return terminal.Printable(strings.Join(names, ", ")) }
 	lost, returning := p.ChangedAgents()
 	if len(returning) > 0 {
-		count := screen.Plural(len(returning), "removed agent")
+		count := terminal.Plural(len(returning), "removed agent")
 		text += fmt.Sprintf("The restore brings back %s: %.200s.\n", count, list(returning))
 	} else if len(lost) == 0 && !p.IsSameDisk() {
 		text += clustercmd.LaterChangesUnknown
 	}
 	if len(lost) > 0 {
-		text += fmt.Sprintf("%s must enrol again: %.200s.\n", screen.Plural(len(lost), "newer agent"), list(lost))
+		text += fmt.Sprintf("%s must enrol again: %.200s.\n", terminal.Plural(len(lost), "newer agent"), list(lost))
 		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
 	}
 	if p.KeysFile == "" {
@@ -92,7 +92,7 @@ func explainAgents(p *recovery.Plan) (text string) {
 }
 
 func restoredText(r *recovery.Restored) string {
-	written := screen.Plural(r.Written, "file")
+	written := terminal.Plural(r.Written, "file")
 	lines := []string{fmt.Sprintf("Restored %s in %s: wrote and verified %s, and deleted %d.",
 		r.Node, r.Home, written, r.Deleted)}
 	if r.KeptIn != "" {
@@ -101,7 +101,7 @@ func restoredText(r *recovery.Restored) string {
 	if len(r.Merged) > 0 {
 		where := r.Merged[0]
 		if len(r.Merged) > 1 {
-			where += " and " + screen.Plural(len(r.Merged)-1, "further file")
+			where += " and " + terminal.Plural(len(r.Merged)-1, "further file")
 		}
 		lines = append(lines, "Merged the backup's days with the home's; the missing records are now in "+where+".")
 	}
@@ -124,5 +124,5 @@ func restoredText(r *recovery.Restored) string {
 	if r.Ready {
 		last = "The node is running and ready."
 	}
-	return screen.PrintableLines(slices.Concat(lines, r.Next, []string{last}))
+	return terminal.PrintableLines(slices.Concat(lines, r.Next, []string{last}))
 }

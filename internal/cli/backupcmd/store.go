@@ -13,7 +13,7 @@ import (
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // StoreFlags say how to reach an s3:// URL.
@@ -149,7 +149,7 @@ func (c *Restore) download(e *command.Env) (*os.File, error) {
 			return nil, withRemedy(err)
 		}
 		name = newest.Name
-		c.File = screen.Printable(newest.URL)
+		c.File = terminal.Printable(newest.URL)
 		fmt.Fprintf(e.Err, "The newest backup is %s; --list shows the others.\n", c.File)
 	}
 	content, err := shelf.Open(e.Ctx, name)

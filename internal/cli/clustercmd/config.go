@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/feature/history"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Config groups the subcommands of "testudo config" (docs/reference/configuration.md#history).
@@ -26,10 +26,10 @@ type historyFlags struct {
 }
 
 // ask sends a request to the master.
-func (f *historyFlags) ask(e *command.Env, request history.Request) (history.Report, error) {
+func (f *historyFlags) ask(e *command.Env, request confighistory.Request) (confighistory.Report, error) {
 	client, dir, err := f.Connect(e)
 	if err != nil {
-		return history.Report{}, err
+		return confighistory.Report{}, err
 	}
 	for _, file := range f.File {
 		if below, err := filepath.Rel(dir, file); err == nil && filepath.IsAbs(file) {
@@ -42,7 +42,7 @@ func (f *historyFlags) ask(e *command.Env, request history.Request) (history.Rep
 }
 
 // run sends a request and prints its answer.
-func (f *historyFlags) run(e *command.Env, request history.Request, text func(history.Report) string) error {
+func (f *historyFlags) run(e *command.Env, request confighistory.Request, text func(confighistory.Report) string) error {
 	report, err := f.ask(e, request)
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ type configHistoryCmd struct {
 
 // Run lists the latest entries.
 func (c *configHistoryCmd) Run(e *command.Env) error {
-	return c.run(e, history.Request{Op: history.OpList, Limit: c.Limit}, func(r history.Report) string {
+	return c.run(e, confighistory.Request{Op: confighistory.OpList, Limit: c.Limit}, func(r confighistory.Report) string {
 		return ctl.HistoryText(r, e.Width())
 	})
 }
@@ -80,7 +80,7 @@ func (c *configDiffCmd) Validate() error {
 
 // Run prints a diff.
 func (c *configDiffCmd) Run(e *command.Env) error {
-	return c.run(e, history.Request{Op: history.OpDiff, Numbers: c.Entries}, ctl.DiffText)
+	return c.run(e, confighistory.Request{Op: confighistory.OpDiff, Numbers: c.Entries}, ctl.DiffText)
 }
 
 type configRollbackCmd struct {
@@ -98,7 +98,7 @@ func (*configRollbackCmd) Help() string {
 
 // Run shows the plan, asks for confirmation and rolls back.
 func (c *configRollbackCmd) Run(e *command.Env) error {
-	request := history.Request{Op: history.OpPlan}
+	request := confighistory.Request{Op: confighistory.OpPlan}
 	if c.Entry != nil {
 		request.Numbers = []int{*c.Entry}
 	}
@@ -108,7 +108,7 @@ func (c *configRollbackCmd) Run(e *command.Env) error {
 			return err
 		}
 		if len(plan.Files) > 0 {
-			question := fmt.Sprintf("Roll back %s?", screen.Plural(len(plan.Files), "file"))
+			question := fmt.Sprintf("Roll back %s?", terminal.Plural(len(plan.Files), "file"))
 			fmt.Fprint(e.VerbatimErr(), ctl.DiffText(plan))
 			if err := c.Confirm(e, "", question); err != nil {
 				return err
@@ -116,6 +116,6 @@ func (c *configRollbackCmd) Run(e *command.Env) error {
 		}
 		request.ID = cmp.Or(plan.Plan, "nothing")
 	}
-	request.Op = history.OpRollback
+	request.Op = confighistory.OpRollback
 	return c.run(e, request, ctl.RollbackText)
 }

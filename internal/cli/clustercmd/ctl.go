@@ -10,12 +10,12 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/statuscmd"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/rollout"
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/fault"
+	"testudo/internal/cluster/exchange/noderestart"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Ctl groups the subcommands of "testudo ctl", which query a running node about its
@@ -59,7 +59,7 @@ type ctlNodesCmd struct {
 // Run lists the connected nodes.
 func (c *ctlNodesCmd) Run(e *command.Env) error {
 	var nodes []ctl.Node
-	var states rollout.Report
+	var states noderestart.Report
 	var roles ctl.Roles
 	err := c.Read(e, c.Names, func(client *ctl.Client) error {
 		connected, err := client.Nodes(e.Ctx, c.Names)
@@ -89,9 +89,9 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 }
 
 // restartStates asks which nodes need a restart. A failure is only a warning.
-func restartStates(e *command.Env, client *ctl.Client) rollout.Report {
-	states, err := client.Restart(e.Ctx, rollout.Request{})
-	if err != nil && !errors.Is(err, ctl.ErrTooOld) && !fault.Has(err, fault.PermissionDenied) {
+func restartStates(e *command.Env, client *ctl.Client) noderestart.Report {
+	states, err := client.Restart(e.Ctx, noderestart.Request{})
+	if err != nil && !errors.Is(err, ctl.ErrTooOld) && !errcode.Has(err, errcode.PermissionDenied) {
 		e.Note("testudo: can't tell which nodes need a restart: %s", err.Error())
 	}
 	return states
@@ -166,8 +166,8 @@ func missingNodeError(h nodeinfo.Health, names []string) error {
 
 // warnOfLost names the known nodes that aren't connected. It writes to standard error, so that
 // scripts don't mistake them for connected nodes.
-func warnOfLost(e *command.Env, reports []why.Report) {
-	for _, f := range why.Lost(reports) {
-		fmt.Fprintf(e.Err, "testudo: %s\n", screen.Printable(f.Text))
+func warnOfLost(e *command.Env, reports []health.Report) {
+	for _, f := range health.Lost(reports) {
+		fmt.Fprintf(e.Err, "testudo: %s\n", terminal.Printable(f.Text))
 	}
 }

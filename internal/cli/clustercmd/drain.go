@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // moveFlags are the flags of the commands that move agents.
@@ -22,7 +22,7 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 		return err
 	}
 	m := &ctl.Mover{Client: client, Timeout: f.Timeout, Progress: f.Progress(e)}
-	if screen.New(e.Out).Terminal() { // nobody would interrupt a script
+	if terminal.New(e.Out).Terminal() { // nobody would interrupt a script
 		m.Grace = 10 * time.Second
 	}
 	if err = run(m); err != nil {
@@ -38,7 +38,7 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 // printableError makes an error with other nodes' texts safe for a terminal.
 type printableError struct{ cause error }
 
-func (e printableError) Error() string { return screen.Printable(e.cause.Error()) }
+func (e printableError) Error() string { return terminal.Printable(e.cause.Error()) }
 func (e printableError) Unwrap() error { return e.cause }
 
 const warningHelp = "It first warns about agents whose settings can drop log lines; on a terminal, it then waits 10 s for Ctrl-C. "

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Files implements "testudo files", which shows the synchronisation state of files.
@@ -107,7 +107,7 @@ func (c *Files) printAccepted(e *command.Env, states remotectl.FileStates, v *fi
 		})
 	}
 	if states.Emptied != nil && v.Held == nil {
-		files := screen.Printable(strings.Join(states.Emptied, ", "))
+		files := terminal.Printable(strings.Join(states.Emptied, ", "))
 		return e.Print("Accepted the emptied " + files + ". 'testudo reload' applies the change.\n")
 	}
 	what := "No change is currently held back."

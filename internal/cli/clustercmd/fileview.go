@@ -13,7 +13,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // fileView holds the node summaries from the file state database. It doesn't hold the
@@ -102,7 +102,7 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
-	fmt.Fprintf(out, "{\"held_back\":%s,\n\"nodes\":%s,\n\"files\":[", screen.Escape(string(held)), screen.Escape(string(nodes)))
+	fmt.Fprintf(out, "{\"held_back\":%s,\n\"nodes\":%s,\n\"files\":[", terminal.Escape(string(held)), terminal.Escape(string(nodes)))
 	count := 0
 	more, err := v.walk(ctx, func(r filestate.Row) error {
 		row := fileRow{Node: r.Node, File: r.File, State: r.State, Reason: r.Reason, Since: r.Since.UTC()}
@@ -117,7 +117,7 @@ func (v *fileView) writeJSON(ctx context.Context, w io.Writer) error {
 		if count > 1 {
 			fmt.Fprint(out, ",")
 		}
-		fmt.Fprintf(out, "\n%s", screen.Escape(string(line)))
+		fmt.Fprintf(out, "\n%s", terminal.Escape(string(line)))
 		return nil
 	})
 	if err != nil {
@@ -151,26 +151,26 @@ func (v *fileView) walk(ctx context.Context, each func(filestate.Row) error) (mo
 // writeText prints the node summaries and the files as tables.
 func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 	out := bufio.NewWriter(w)
-	width := screen.New(w).Width()
+	width := terminal.New(w).Width()
 	if v.Held != nil {
 		fmt.Fprintf(out, "HELD BACK since %s: %s. The workers keep their copies.\n"+
 			"Repair or restore the files, or run 'testudo files --accept' if the change is intended.\n\n",
-			screen.FormatTime(&v.Held.Since), v.Held.Detail)
+			terminal.FormatTime(&v.Held.Since), v.Held.Detail)
 	}
-	fmt.Fprint(out, screen.Table(summaryColumns(), v.summaryRows(), width))
+	fmt.Fprint(out, terminal.Table(summaryColumns(), v.summaryRows(), width))
 	var page [][]string
 	shown := 0
 	flush := func() {
 		if len(page) > 0 {
-			fmt.Fprint(out, "\n"+screen.Table(fileColumns(), page, width))
+			fmt.Fprint(out, "\n"+terminal.Table(fileColumns(), page, width))
 		}
 		shown += len(page)
 		page = page[:0]
 	}
 	more, err := v.walk(ctx, func(r filestate.Row) error {
 		state := strings.Replace(string(r.State), string(filestate.Synchronized), inSync, 1)
-		page = append(page, []string{r.Node, r.File, state, screen.FormatTime(&r.Since), r.Reason})
-		if len(page) == screen.PageRows {
+		page = append(page, []string{r.Node, r.File, state, terminal.FormatTime(&r.Since), r.Reason})
+		if len(page) == terminal.PageRows {
 			flush()
 		}
 		return nil
@@ -193,8 +193,8 @@ func (v *fileView) writeText(ctx context.Context, w io.Writer) error {
 // inSync is the users' word for filestate.Synchronized, whose own text is stored and in JSON.
 const inSync = "in sync"
 
-func summaryColumns() []screen.Column {
-	return []screen.Column{
+func summaryColumns() []terminal.Column {
+	return []terminal.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "connected"}, {Title: "all in sync?"}, {Title: "files", Right: true},
 		{Title: inSync, Right: true}, {Title: "pending", Right: true}, {Title: "failed", Right: true},
 		{Title: "to be deleted", Right: true}, {Title: "last sync"}, {Title: "lag", Right: true},
@@ -206,7 +206,7 @@ func (v *fileView) summaryRows() [][]string {
 	for _, n := range v.Nodes {
 		connected, inStep := "no", "no"
 		if n.Connected {
-			connected = "since " + screen.FormatTime(n.ConnectedSince)
+			connected = "since " + terminal.FormatTime(n.ConnectedSince)
 		}
 		if n.InStep {
 			inStep = "yes"
@@ -215,14 +215,14 @@ func (v *fileView) summaryRows() [][]string {
 		rows = append(rows, []string{
 			n.Node, v.roles.Word(n.Node, n.Role), connected, inStep, strconv.Itoa(n.Files),
 			count(filestate.Synchronized), count(filestate.Pending), count(filestate.Failed), count(filestate.ToBeDeleted),
-			screen.FormatTime(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
+			terminal.FormatTime(n.LastSync), fmt.Sprintf("%d ms", n.LagMS),
 		})
 	}
 	return rows
 }
 
-func fileColumns() []screen.Column {
-	return []screen.Column{
+func fileColumns() []terminal.Column {
+	return []terminal.Column{
 		{Title: "node"},
 		{Title: "file"},
 		{Title: "state"},

@@ -6,9 +6,9 @@ import (
 
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/platform/screen"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/spelling"
+	"testudo/internal/platform/terminal"
 )
 
 type ctlForgetCmd struct {
@@ -26,7 +26,7 @@ func (c *ctlForgetCmd) Run(e *command.Env) error {
 	switch {
 	case err != nil:
 		return command.WithRemedy(err, dir)
-	case result.Outcome != why.Forgotten:
+	case result.Outcome != health.Forgotten:
 		return notForgotten(result)
 	case c.JSON:
 		return command.WriteJSON(e.Out, result)
@@ -35,8 +35,8 @@ func (c *ctlForgetCmd) Run(e *command.Env) error {
 }
 
 // forgottenText describes the outcome of the command.
-func forgottenText(r why.ForgetResult) string {
-	name := screen.Printable(r.Node)
+func forgottenText(r health.ForgetResult) string {
+	name := terminal.Printable(r.Node)
 	switch {
 	case r.Revoked.Votes():
 		return fmt.Sprintf("Revoked the identity of %s, and its vote. It has held all the cluster's secrets; "+
@@ -49,30 +49,30 @@ func forgottenText(r why.ForgetResult) string {
 }
 
 // lostDataText says which data leaves the cluster with the node.
-func lostDataText(r why.ForgetResult) string {
+func lostDataText(r health.ForgetResult) string {
 	if len(r.Alerts) == 0 {
 		return ""
 	}
 	all := alertapi.Loss{From: r.Alerts[0].From, Until: r.Alerts[len(r.Alerts)-1].Until}
 	return fmt.Sprintf("Its alerts %s go with it, and so do its archives and any events in its spool.\n"+
 		"Searches of that period report the gap until the node or its files are back, or you run 'testudo alerts gaps accept %s'.\n",
-		all.Period(), screen.Printable(r.Node))
+		all.Period(), terminal.Printable(r.Node))
 }
 
 // notForgotten returns an error that explains why the master refused to forget a node.
-func notForgotten(r why.ForgetResult) error {
-	name := screen.Printable(r.Node)
+func notForgotten(r health.ForgetResult) error {
+	name := terminal.Printable(r.Node)
 	switch r.Outcome {
-	case why.StillConnected:
+	case health.StillConnected:
 		return fmt.Errorf("%s is connected with the shared key; stop that node first, then forget it", name)
-	case why.IsMaster:
+	case health.IsMaster:
 		return fmt.Errorf("%s is the master; only another node can be forgotten", name)
-	case why.NoSuchNode:
+	case health.NoSuchNode:
 		if len(r.Absent) == 0 {
 			return fmt.Errorf("the master knows no node %s, and no worker is absent", name)
 		}
 		absent := strings.Join(r.Absent, ", ") + spelling.SuggestAmong(r.Absent, r.Node)
-		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, screen.Printable(absent))
+		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, terminal.Printable(absent))
 	}
 	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh or an older Testudo, which lack the command", name)
 }

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // identityFlags are the flags of the commands that ask the master's certificate authority
@@ -80,10 +80,10 @@ func (c *ctlInviteCmd) Run(e *command.Env) error {
 		request.Role = identity.Witness
 	}
 	r, err := c.run(e, request, func(r authority.Report) string { return r.Token + "\n" })
-	if err == nil && !c.JSON && screen.New(e.Err).Terminal() {
+	if err == nil && !c.JSON && terminal.New(e.Err).Terminal() {
 		fmt.Fprintf(e.Err, "Invitation %s leads to %s, and is valid until %s.\n"+
 			"Run 'testudo join --token-file -' on the new machine, and paste the token.\n",
-			screen.Printable(r.ID), screen.Printable(strings.Join(r.Addresses, ", ")),
+			terminal.Printable(r.ID), terminal.Printable(strings.Join(r.Addresses, ", ")),
 			time.Now().Add(c.Valid).Format(time.DateTime))
 	}
 	return err
@@ -115,7 +115,7 @@ type invitationsRevokeCmd struct {
 // Run revokes an invitation.
 func (c *invitationsRevokeCmd) Run(e *command.Env) error {
 	_, err := c.run(e, authority.Request{Op: authority.OpRevoke, ID: c.ID}, func(authority.Report) string {
-		return "Revoked invitation " + screen.Printable(c.ID) + ".\n"
+		return "Revoked invitation " + terminal.Printable(c.ID) + ".\n"
 	})
 	return err
 }
@@ -129,7 +129,7 @@ func (c *ctlIdentitiesCmd) Run(e *command.Env) error {
 			return "No node has an identity; see 'testudo ctl invite --help' and 'testudo ctl migrate --help'.\n"
 		}
 		table := ctl.IdentitiesTable(r.Nodes, time.Now(), e.Width())
-		return table + "Certificate authority: " + screen.Printable(string(r.Authority)) + "\n"
+		return table + "Certificate authority: " + terminal.Printable(string(r.Authority)) + "\n"
 	})
 	return err
 }
@@ -144,10 +144,10 @@ type rotateAuthorityCmd struct{ identityFlags }
 // Run replaces the certificate authority.
 func (c *rotateAuthorityCmd) Run(e *command.Env) error {
 	_, err := c.run(e, authority.Request{Op: authority.OpRotate}, func(r authority.Report) string {
-		text := "The new certificate authority is " + screen.Printable(string(r.Authority)) + ".\n"
+		text := "The new certificate authority is " + terminal.Printable(string(r.Authority)) + ".\n"
 		for _, n := range r.Nodes {
 			if !n.Current {
-				text += screen.Printable(n.Name) + " gets its new certificate when it next connects.\n"
+				text += terminal.Printable(n.Name) + " gets its new certificate when it next connects.\n"
 			}
 		}
 		return text

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/recovery"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ctlMastersCmd groups the subcommands of "testudo ctl masters" (docs/failover.md).
@@ -167,12 +167,12 @@ func (c *mastersPromoteCmd) Run(e *command.Env) error {
 			s.Master)
 	}
 
-	explanation := ctl.PromotionText(s, time.Now(), screen.New(e.Err).Width())
+	explanation := ctl.PromotionText(s, time.Now(), terminal.New(e.Err).Width())
 	if !c.Force {
 		fmt.Fprint(e.Err, explanation)
 		return errors.New("nothing was changed; to promote this node, repeat the command with --force")
 	}
-	if err := c.Confirm(e, explanation, "Promote "+screen.Printable(s.Name)+"?"); err != nil {
+	if err := c.Confirm(e, explanation, "Promote "+terminal.Printable(s.Name)+"?"); err != nil {
 		return err
 	}
 
@@ -213,7 +213,7 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return e.Show(c.JSON, report, screen.Printable(report.Message)+"\n")
+	return e.Show(c.JSON, report, terminal.Printable(report.Message)+"\n")
 }
 
 // MastersRestore implements "testudo ctl masters restore".
@@ -258,7 +258,7 @@ func (c *MastersRestore) restorePiped(e *command.Env) error {
 		return err
 	}
 	report.Message = "Restored the replicated state from " + command.InputName(c.File) + "."
-	return e.Show(c.JSON, report, screen.Printable(report.Message)+"\n")
+	return e.Show(c.JSON, report, terminal.Printable(report.Message)+"\n")
 }
 
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.

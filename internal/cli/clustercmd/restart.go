@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Rollout implements "testudo ctl restart", which restarts nodes one at a time.
@@ -47,7 +47,7 @@ func (c *Rollout) Run(e *command.Env) error {
 	case err != nil:
 		err = printableError{command.WithRemedy(err, dir)}
 	case len(r.Skipped) > 0 && (c.All || len(c.Names) > 0):
-		err = fmt.Errorf("%s can't be restarted from here", screen.Plural(len(r.Skipped), "node"))
+		err = fmt.Errorf("%s can't be restarted from here", terminal.Plural(len(r.Skipped), "node"))
 	case len(r.Restarted) == 0 && len(r.Skipped) > 0:
 		r.Progress("No other node needs a restart.")
 	case len(r.Restarted) == 0:

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 	"testudo/internal/platform/textfile"
 )
 
@@ -45,5 +45,5 @@ func (c *rotateKeyCmd) Run(e *command.Env) error {
 		return e.Print(ctl.SharedKeyText(r))
 	}
 	return e.Print(fmt.Sprintf("The new key is <key> in %s of %s.\n%s",
-		config.ConfPath, screen.Printable(r.Master), ctl.SharedKeyText(r)))
+		config.ConfPath, terminal.Printable(r.Master), ctl.SharedKeyText(r)))
 }

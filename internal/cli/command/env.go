@@ -8,7 +8,7 @@ import (
 	"io"
 
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Env holds the context, streams and arguments that every command needs.
@@ -27,7 +27,7 @@ type Env struct {
 
 // Print writes text to standard output, with its control characters escaped.
 func (e *Env) Print(text string) error {
-	if _, err := fmt.Fprint(e.Out, screen.Escape(text)); err != nil {
+	if _, err := fmt.Fprint(e.Out, terminal.Escape(text)); err != nil {
 		return fmt.Errorf("write the answer: %w", err)
 	}
 	return nil
@@ -35,15 +35,15 @@ func (e *Env) Print(text string) error {
 
 // Note prints a status message to standard error.
 func (e *Env) Note(format string, args ...any) {
-	fmt.Fprintln(e.Err, screen.Printable(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(e.Err, terminal.Printable(fmt.Sprintf(format, args...)))
 }
 
 // Width returns the width for tables on standard output; 0 means no limit.
-func (e *Env) Width() int { return screen.New(e.Out).Width() }
+func (e *Env) Width() int { return terminal.New(e.Out).Width() }
 
 // PrintTable prints a table that fits the terminal.
-func (e *Env) PrintTable(columns []screen.Column, rows [][]string) error {
-	return e.Print(screen.Table(columns, rows, e.Width()))
+func (e *Env) PrintTable(columns []terminal.Column, rows [][]string) error {
+	return e.Print(terminal.Table(columns, rows, e.Width()))
 }
 
 // Show prints a report as JSON, or else its text.

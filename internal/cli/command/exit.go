@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Exit codes.
@@ -51,7 +51,7 @@ func (e *Env) Finish(program string, err error) int {
 		return ExitDone
 	case errors.As(err, &usage):
 		help := strings.TrimSpace(program + " " + usage.Command)
-		fmt.Fprintf(e.Err, "%s: %s\nSee %s --help.\n", program, screen.OneLine(usage.Text), help)
+		fmt.Fprintf(e.Err, "%s: %s\nSee %s --help.\n", program, terminal.OneLine(usage.Text), help)
 		return ExitUsage
 	case errors.As(err, &code):
 		return int(code)
@@ -59,7 +59,7 @@ func (e *Env) Finish(program string, err error) int {
 		fmt.Fprintf(e.Err, "%s: interrupted\n", program)
 		return ExitFailed
 	}
-	fmt.Fprintf(e.Err, "%s: %s\n", program, screen.OneLine(err.Error()))
+	fmt.Fprintf(e.Err, "%s: %s\n", program, terminal.OneLine(err.Error()))
 	if coded, ok := errors.AsType[codedError](err); ok {
 		return coded.code
 	}

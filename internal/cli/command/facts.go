@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -21,7 +21,7 @@ const (
 // WaitForFacts returns a Caller that repeats a question while nodes are reading their agents' facts. Once
 // the reading has stalled, it returns the incomplete answers at once.
 func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
-	status := screen.New(e.Err)
+	status := terminal.New(e.Err)
 	hasStalled := false
 	return func(ctx context.Context, function string, args json.RawMessage) (json.RawMessage, error) {
 		defer status.Live("")
@@ -42,7 +42,7 @@ func (e *Env) WaitForFacts(call fleetapi.Caller) fleetapi.Caller {
 			}
 
 			line := fmt.Sprintf("The nodes have read %d of %s; waiting for the rest.",
-				c.Covered, screen.Plural(c.Agents, "agent"))
+				c.Covered, terminal.Plural(c.Agents, "agent"))
 			status.Live(line)
 			if covered < 0 && !status.Terminal() {
 				status.Linef("%s", line)

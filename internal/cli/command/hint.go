@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/lazyregexp"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // hintPattern matches a hint: a single-quoted command in a message, such as 'testudo
@@ -72,7 +72,7 @@ func (e *Env) CompleteHints(run *kong.Context, modelFor func(words []string) *ko
 // SetHome selects the home that suggested commands refer to.
 func (h *Hints) SetHome(dir string) {
 	h.home = ""
-	h.dir = screen.EscapeArg(dir)
+	h.dir = terminal.EscapeArg(dir)
 	if !IsImplied(dir) {
 		h.home = h.dir
 	}
@@ -90,7 +90,7 @@ func IsImplied(dir string) bool {
 // program was called.
 func programName(called string) string {
 	if _, err := exec.LookPath("testudo"); err != nil {
-		return screen.EscapeArg(called)
+		return terminal.EscapeArg(called)
 	}
 	return "testudo"
 }
@@ -100,7 +100,7 @@ func FlagArg(flag, value string) string {
 	if value == "" {
 		return ""
 	}
-	return " " + flag + " " + screen.EscapeArg(value)
+	return " " + flag + " " + terminal.EscapeArg(value)
 }
 
 // Complete adds the program path and --home to every testudo command that text
@@ -191,7 +191,7 @@ func withoutHints(stream io.Writer) io.Writer {
 	return stream
 }
 
-// Fd returns the underlying file descriptor, so that package screen can detect a
+// Fd returns the underlying file descriptor, so that package terminal can detect a
 // terminal.
 func (w hintWriter) Fd() uintptr {
 	file, _ := w.to.(*os.File)

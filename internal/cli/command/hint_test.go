@@ -7,7 +7,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 func TestQuoteArg(t *testing.T) {
@@ -46,7 +46,7 @@ func TestHints(t *testing.T) {
 
 func TestHints_SurviveJSONAndShell(t *testing.T) {
 	const dir = `/my "home"/it's $HOME\ & *;#~(blå)`
-	h := &Hints{modelFor: model, program: "printf %s,", home: screen.EscapeArg(dir)}
+	h := &Hints{modelFor: model, program: "printf %s,", home: terminal.EscapeArg(dir)}
 	var hint string
 	if err := json.Unmarshal([]byte(h.Completer(true)(`"'testudo doctor'"`)), &hint); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/child"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // HomeFlag is the --home flag, which selects the node's home directory.
@@ -91,5 +91,5 @@ func (f *NodeFlags) Progress(e *Env) func(line string) {
 	if f.JSON {
 		to = e.Err
 	}
-	return func(line string) { fmt.Fprintln(to, screen.Printable(line)) }
+	return func(line string) { fmt.Fprintln(to, terminal.Printable(line)) }
 }

@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // spareBytes is the space that the copy of a pipe leaves to a running node.
@@ -157,7 +157,7 @@ func fill(f *os.File, in io.Reader) error {
 		return err
 	case size == room:
 		return fmt.Errorf("%s has space for only %s of it; set TMPDIR to a directory on a larger disk, or give a file",
-			filepath.Dir(f.Name()), screen.Size(room))
+			filepath.Dir(f.Name()), terminal.Size(room))
 	case size == 0:
 		return errors.New("it is empty; with a container, add -i")
 	}

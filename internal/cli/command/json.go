@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // commonNames maps JSON field names to the aliases that all commands share
@@ -63,7 +63,7 @@ func encodeJSON(w io.Writer, v any, indent string) error {
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
-	if _, err := io.WriteString(w, screen.Escape(encoded.String())); err != nil {
+	if _, err := io.WriteString(w, terminal.Escape(encoded.String())); err != nil {
 		return fmt.Errorf("write JSON: %w", err)
 	}
 	return nil

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // RefreshLoop calls fetch and show once per interval, the given number of times or
 // forever if times is 0. It returns nil if a signal ends the loop.
-func RefreshLoop[P any](e *Env, every time.Duration, times int, fetch func() P, show func(*screen.Screen, P) error) error {
-	out := screen.New(e.Out)
+func RefreshLoop[P any](e *Env, every time.Duration, times int, fetch func() P, show func(*terminal.Screen, P) error) error {
+	out := terminal.New(e.Out)
 	ticker := time.NewTicker(every)
 	defer ticker.Stop()
 	for n := 1; ; n++ {

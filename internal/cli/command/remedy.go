@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"testudo/api/client"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
 )
 
@@ -31,7 +31,7 @@ func WithAPIRemedy(err error) error {
 			"or its SHA-256 digest with --fingerprint", err)
 	}
 	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Remediation != "" {
-		if refusal.Code == int(fault.NoScanner) { // the reason has its own remedy
+		if refusal.Code == int(errcode.NoScanner) { // the reason has its own remedy
 			return err
 		}
 		// The advice refers to the remote machine. Replace its single quotes, so that

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
 )
 
@@ -17,13 +17,13 @@ func TestWithRemedy(t *testing.T) {
 		err  error
 		want string
 	}{
-		"no node":             {fault.New(fault.NotRunning, nil), "no node answers in /home: start it"},
-		"no permission":       {fault.Wrap(fault.DistributedAPI, nil, &fs.PathError{Op: "connect", Path: "s", Err: fs.ErrPermission}), "can't connect to the node in /home (permission denied): run this as root"},
-		"stopped node":        {errors.Join(ctl.ErrSilent, fault.New(fault.RequestTimeout, "t_why")), "The node in /home accepted the request but didn't answer: 'testudo doctor'"},
-		"full node":           {errors.Join(ctl.ErrClosed, fault.New(fault.DistributedAPI, nil)), "too many clients (local.connections"},
-		"other node is late":  {fault.New(fault.RequestTimeout, "t_why"), "The other node is overloaded"},
-		"no master":           {fault.New(fault.NotConnected, nil), "'testudo doctor' shows the reason"},
-		"node that is absent": {fault.New(fault.NodeAbsent, nil), "'testudo ctl nodes' lists"},
+		"no node":             {errcode.New(errcode.NotRunning, nil), "no node answers in /home: start it"},
+		"no permission":       {errcode.Wrap(errcode.DistributedAPI, nil, &fs.PathError{Op: "connect", Path: "s", Err: fs.ErrPermission}), "can't connect to the node in /home (permission denied): run this as root"},
+		"stopped node":        {errors.Join(ctl.ErrSilent, errcode.New(errcode.RequestTimeout, "t_why")), "The node in /home accepted the request but didn't answer: 'testudo doctor'"},
+		"full node":           {errors.Join(ctl.ErrClosed, errcode.New(errcode.DistributedAPI, nil)), "too many clients (local.connections"},
+		"other node is late":  {errcode.New(errcode.RequestTimeout, "t_why"), "The other node is overloaded"},
+		"no master":           {errcode.New(errcode.NotConnected, nil), "'testudo doctor' shows the reason"},
+		"node that is absent": {errcode.New(errcode.NodeAbsent, nil), "'testudo ctl nodes' lists"},
 		"anything else":       {errors.New("no number"), "no number"},
 	} {
 		err := WithRemedy(fmt.Errorf("asked: %w", c.err), "/home")

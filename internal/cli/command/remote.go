@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // PasswordVariable is the environment variable with the password of the API's user.
@@ -99,7 +99,7 @@ func (f *RemoteFlags) password(e *Env, user string) (string, error) {
 	case os.Getenv(PasswordVariable) != "":
 		return os.Getenv(PasswordVariable), nil
 	case IsInteractive():
-		return e.AskSecret("Password of " + screen.Printable(user) + ": ")
+		return e.AskSecret("Password of " + terminal.Printable(user) + ": ")
 	}
 	return "", fmt.Errorf("the API needs the password of %s: use --password-file or set %s", user, PasswordVariable)
 }

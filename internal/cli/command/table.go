@@ -3,12 +3,12 @@ package command
 import (
 	"slices"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
-// SparseTable is screen.Table without the columns in which all cells are empty. Other empty cells get a dash.
-func SparseTable(columns []screen.Column, rows [][]string, width int) string {
-	kept := make([]screen.Column, 0, len(columns))
+// SparseTable is terminal.Table without the columns in which all cells are empty. Other empty cells get a dash.
+func SparseTable(columns []terminal.Column, rows [][]string, width int) string {
+	kept := make([]terminal.Column, 0, len(columns))
 	cells := make([][]string, len(rows))
 	for i, column := range columns {
 		hasCell := func(row []string) bool { return row[i] != "" }
@@ -17,8 +17,8 @@ func SparseTable(columns []screen.Column, rows [][]string, width int) string {
 		}
 		kept = append(kept, column)
 		for j, row := range rows {
-			cells[j] = append(cells[j], screen.OrDash(screen.Printable(row[i])))
+			cells[j] = append(cells[j], terminal.OrDash(terminal.Printable(row[i])))
 		}
 	}
-	return screen.Table(kept, cells, width)
+	return terminal.Table(kept, cells, width)
 }

@@ -10,9 +10,9 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Name is the name of Wazuh's cluster inspection tool. Under this name the
@@ -175,7 +175,7 @@ func (a *controlArgs) set(name, flag string, values []string) (left []string, er
 func Run(e *command.Env, words []string) error {
 	a, err := parseControl(words)
 	if err != nil {
-		fmt.Fprintf(e.Err, "%s%s: error: %s\n", controlUsage, Name, screen.OneLine(err.Error()))
+		fmt.Fprintf(e.Err, "%s%s: error: %s\n", controlUsage, Name, terminal.OneLine(err.Error()))
 		return command.CodeError(command.ExitUsage)
 	}
 	if a.help {
@@ -199,10 +199,10 @@ func Run(e *command.Env, words []string) error {
 		err, text = nil, "" // Wazuh's tool exits with 0 when interrupted
 	}
 	switch {
-	case fault.Has(err, fault.NotRunning):
+	case errcode.Has(err, errcode.NotRunning):
 		return controlFailed(e, errNotRunning)
 	case err != nil:
-		fmt.Fprintf(e.Err, "ERROR: %s\n", screen.OneLine(err.Error()))
+		fmt.Fprintf(e.Err, "ERROR: %s\n", terminal.OneLine(err.Error()))
 		if a.debug {
 			return command.CodeError(command.ExitFailed)
 		}
@@ -215,7 +215,7 @@ var errNotRunning = errors.New("Cluster is not running.") //nolint:staticcheck /
 
 // controlFailed prints err in cluster_control's format and sets exit code 1.
 func controlFailed(e *command.Env, err error) error {
-	fmt.Fprintf(e.Err, "ERROR: %s\n", screen.OneLine(err.Error()))
+	fmt.Fprintf(e.Err, "ERROR: %s\n", terminal.OneLine(err.Error()))
 	return command.CodeError(command.ExitFailed)
 }
 
@@ -236,7 +236,7 @@ func connectControl(e *command.Env, dir string) (cluster string, client *ctl.Cli
 		return "", nil, errNotRunning
 	}
 	if err := client.Running(e.Ctx); err != nil {
-		if fault.Has(err, fault.NotRunning) {
+		if errcode.Has(err, errcode.NotRunning) {
 			return "", nil, errNotRunning
 		}
 		return "", nil, command.WithRemedy(err, dir)

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // acceptCmd implements "testudo vulnerabilities accept".
@@ -99,10 +99,10 @@ func (c *acceptCmd) confirm(e *command.Env, node ctl.Target, a *accepted.Accepta
 	say(fmt.Sprintf("Accepted until %s UTC. 'testudo vulnerabilities revoke %s' undoes that.", until, a.ID))
 	matches, coverage, err := countMatches(e.Ctx, e.WaitForFacts(node.Fleet), a)
 	if err != nil {
-		e.Note("testudo: can't count its findings: %s", screen.OneLine(node.Advise(err).Error()))
+		e.Note("testudo: can't count its findings: %s", terminal.OneLine(node.Advise(err).Error()))
 	} else {
 		say(fmt.Sprintf("It matches %s now. Scanned %d of %s.",
-			screen.Plural(matches, "finding"), coverage.Covered, screen.Plural(coverage.Agents, "agent")))
+			terminal.Plural(matches, "finding"), coverage.Covered, terminal.Plural(coverage.Agents, "agent")))
 	}
 	if c.JSON {
 		return command.WriteJSON(e.Verbatim(), a)

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // acceptedCmd implements "testudo vulnerabilities accepted".
@@ -55,7 +55,7 @@ func acceptanceTable(all []accepted.Acceptance, width int) string {
 		}
 		rows[i] = []string{a.ID, cmp.Or(a.CVE, "any"), a.Package, a.Agent, a.Group, until, a.Author, a.Reason}
 	}
-	return command.SparseTable([]screen.Column{
+	return command.SparseTable([]terminal.Column{
 		{Title: "id"},
 		{Title: "CVE"},
 		{Title: "package"},

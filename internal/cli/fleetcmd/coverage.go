@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // isIncomplete reports whether an answer suffers from a fault in the cluster, or leaves out all agents or one
@@ -27,7 +27,7 @@ func describeCoverage(c *fleetapi.Coverage, shown fleetapi.Status) (lines []stri
 	if c.Counts != nil && c.Covered > 0 {
 		lines = append(lines, describeCounts(c.Counts, cmp.Or(shown, fleetapi.Fixable)))
 	}
-	lines = append(lines, fmt.Sprintf("%s %d of %s.", covers, c.Covered, screen.Plural(c.Agents, "agent")))
+	lines = append(lines, fmt.Sprintf("%s %d of %s.", covers, c.Covered, terminal.Plural(c.Agents, "agent")))
 	return append(lines, c.Sentences()...)
 }
 

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/owned"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Import is "testudo vulnerabilities import".
@@ -26,7 +26,7 @@ type Import struct {
 
 // Run compiles the files, and waits until the nodes use them.
 func (c *Import) Run(e *command.Env) error {
-	garbage.Tune() // by default, the dictionary of xz -9 would allow as much garbage again
+	gctune.Tune() // by default, the dictionary of xz -9 would allow as much garbage again
 	target, err := c.Target(e, c.HomeFlag)
 	if err != nil {
 		return err
@@ -157,9 +157,9 @@ func publicationDate(f feedsync.Feed) string { return f.Published.UTC().Format(t
 func ageOfFeed(f feedsync.Feed) string {
 	hours := int(f.AgeSeconds / 3600)
 	if hours < 48 {
-		return screen.Plural(hours, "hour")
+		return terminal.Plural(hours, "hour")
 	}
-	return screen.Plural(hours/24, "day")
+	return terminal.Plural(hours/24, "day")
 }
 
 func limitsOfFeed(f feedsync.Feed) string {
@@ -168,7 +168,7 @@ func limitsOfFeed(f feedsync.Feed) string {
 		fmt.Fprintf(&text, "  %s: The publisher no longer updates this release.\n", f.Name)
 	}
 	for _, lack := range f.Lacks {
-		fmt.Fprintf(&text, "  %s: %s\n", f.Name, screen.Printable(lack))
+		fmt.Fprintf(&text, "  %s: %s\n", f.Name, terminal.Printable(lack))
 	}
 	return text.String()
 }
@@ -182,28 +182,28 @@ func describeFeeds(e *command.Env, r *feedsync.Report) string {
 			age += " (old)"
 		}
 		rows[i] = []string{
-			screen.Printable(string(f.Name)),
+			terminal.Printable(string(f.Name)),
 			publicationDate(f),
 			age,
 			fmt.Sprint(f.Advisories),
-			screen.OrDash(screen.Printable(f.Source)),
+			terminal.OrDash(terminal.Printable(f.Source)),
 		}
 		notes.WriteString(limitsOfFeed(f))
 	}
 	for _, d := range r.Downloads {
-		notes.WriteString(screen.Printable(describeDownload(d)) + "\n")
+		notes.WriteString(terminal.Printable(describeDownload(d)) + "\n")
 	}
 	notes.WriteString(feedNotes(r))
 	table := "No feed is installed.\n"
 	if len(rows) > 0 {
-		columns := []screen.Column{
+		columns := []terminal.Column{
 			{Title: "Feed"},
 			{Title: "Published"},
 			{Title: "Age"},
 			{Title: "Advisories"},
 			{Title: "Source"},
 		}
-		table = screen.Table(columns, rows, e.Width())
+		table = terminal.Table(columns, rows, e.Width())
 	}
 	if notes.Len() == 0 {
 		return table
@@ -216,16 +216,16 @@ func describeDownload(d feedsync.Download) string {
 	case d.Next.IsZero():
 		return fmt.Sprintf("The download of %s from %s runs, or waits for its turn.", d.Kind, d.Server)
 	case d.Error != "":
-		return fmt.Sprintf("Can't update %s: %s. Next attempt: %s.", d.Kind, d.Error, screen.FormatTime(&d.Next))
+		return fmt.Sprintf("Can't update %s: %s. Next attempt: %s.", d.Kind, d.Error, terminal.FormatTime(&d.Next))
 	}
-	return fmt.Sprintf("Checked %s at %s; next at %s.", d.Kind, screen.FormatTime(&d.Succeeded), screen.FormatTime(&d.Next))
+	return fmt.Sprintf("Checked %s at %s; next at %s.", d.Kind, terminal.FormatTime(&d.Succeeded), terminal.FormatTime(&d.Next))
 }
 
 // feedNotes returns a line for each problem that keeps a feed from being used.
 func feedNotes(r *feedsync.Report) string {
 	var text strings.Builder
 	line := func(format string, args ...any) {
-		text.WriteString(screen.Printable(fmt.Sprintf(format, args...)) + "\n")
+		text.WriteString(terminal.Printable(fmt.Sprintf(format, args...)) + "\n")
 	}
 	for _, name := range r.Lost {
 		line("The file of %s is damaged or deleted; import or download it again.", name)

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 var updates = list[fleetapi.Update]{
 	question: fleetapi.Updates,
 	noun:     "update",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "update"},
 		{Title: "system"},
 		{Title: "upgrade to"},
@@ -44,7 +44,7 @@ var updates = list[fleetapi.Update]{
 var cves = list[fleetapi.CVE]{
 	question: fleetapi.CVEs,
 	noun:     "CVE",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "CVE"},
 		{Title: "severity"},
 		{Title: "score", Right: true},
@@ -71,7 +71,7 @@ var cves = list[fleetapi.CVE]{
 var exposures = list[fleetapi.Exposure]{
 	question: fleetapi.Exposed,
 	noun:     "agent",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "system"},
@@ -96,7 +96,7 @@ var exposures = list[fleetapi.Exposure]{
 var findings = list[fleetapi.Finding]{
 	question: fleetapi.Findings,
 	noun:     "finding",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "agent"},
 		{Title: "name", Optional: true},
 		{Title: "package"},

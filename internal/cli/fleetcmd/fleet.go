@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Fleet groups the subcommands of "testudo fleet".
@@ -62,7 +62,7 @@ func (c *packagesCmd) Run(e *command.Env) error {
 var packages = list[fleetapi.Package]{
 	question: fleetapi.Packages,
 	noun:     "package version",
-	columns:  []screen.Column{{Title: "package"}, {Title: "version"}, {Title: "format"}, {Title: "agents", Right: true}},
+	columns:  []terminal.Column{{Title: "package"}, {Title: "version"}, {Title: "format"}, {Title: "agents", Right: true}},
 	cells: func(p fleetapi.Package) []string {
 		return []string{p.Name, p.Version, p.Format, strconv.Itoa(p.Agents)}
 	},
@@ -71,7 +71,7 @@ var packages = list[fleetapi.Package]{
 var packageAgents = list[fleetapi.AgentPackage]{
 	question: fleetapi.PackageAgents,
 	noun:     "installation",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "package"},
@@ -115,7 +115,7 @@ func optionalNumber(name, text string, highest int) (int, error) {
 var ports = list[fleetapi.Port]{
 	question: fleetapi.Ports,
 	noun:     "port",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "port", Right: true},
 		{Title: "protocol"},
 		{Title: "process"},
@@ -130,7 +130,7 @@ var ports = list[fleetapi.Port]{
 var portAgents = list[fleetapi.AgentPort]{
 	question: fleetapi.PortAgents,
 	noun:     "socket",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "port", Right: true},
@@ -157,14 +157,14 @@ func (c *systemsCmd) Run(e *command.Env) error {
 var systems = list[fleetapi.System]{
 	question: fleetapi.Systems,
 	noun:     "system",
-	columns:  []screen.Column{{Title: "system"}, {Title: "agents", Right: true}},
+	columns:  []terminal.Column{{Title: "system"}, {Title: "agents", Right: true}},
 	cells:    func(s fleetapi.System) []string { return []string{s.Name, strconv.Itoa(s.Agents)} },
 }
 
 var systemAgents = list[fleetapi.AgentSystem]{
 	question: fleetapi.SystemAgents,
 	noun:     "agent",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "system"},
@@ -198,7 +198,7 @@ func (c *checksCmd) Run(e *command.Env) error {
 var checks = list[fleetapi.Check]{
 	question: fleetapi.Checks,
 	noun:     "failed check",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "check"},
 		{Title: "policy"},
 		{Title: "failed", Right: true},
@@ -213,7 +213,7 @@ var checks = list[fleetapi.Check]{
 var checkAgents = list[fleetapi.AgentCheck]{
 	question: fleetapi.CheckAgents,
 	noun:     "failure",
-	columns: []screen.Column{
+	columns: []terminal.Column{
 		{Title: "id"},
 		{Title: "name"},
 		{Title: "check"},

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // report is the output of one command: one or more lists, followed by their coverage.
@@ -63,7 +63,7 @@ func (r *report) closeObject() error {
 		return err
 	}
 	members := strings.TrimPrefix(string(text), "{") // they continue the open object
-	_, err = fmt.Fprintln(r.out, screen.Escape(members))
+	_, err = fmt.Fprintln(r.out, terminal.Escape(members))
 	return err
 }
 
@@ -71,7 +71,7 @@ func (r *report) closeObject() error {
 func (r *report) summarise() error {
 	lines := describeCoverage(&r.coverage, r.query.Status)
 	if !r.isTable() {
-		fmt.Fprint(r.env.Err, screen.PrintableLines(lines))
+		fmt.Fprint(r.env.Err, terminal.PrintableLines(lines))
 		return nil
 	}
 	if r.rows > 0 {
@@ -80,7 +80,7 @@ func (r *report) summarise() error {
 	if hint := r.nextStep(); hint != "" {
 		lines = append(lines, hint)
 	}
-	return r.env.Print(screen.PrintableLines(lines))
+	return r.env.Print(terminal.PrintableLines(lines))
 }
 
 // nextStep returns the hint below a table. After an empty table, it warns that a name may be wrong.
@@ -115,7 +115,7 @@ func (r *report) addCoverage(c fleetapi.Coverage) {
 type list[R fleetapi.Row] struct {
 	question fleetapi.Question[R]
 	noun     string // for one row
-	columns  []screen.Column
+	columns  []terminal.Column
 	cells    func(R) []string
 	footnote func(R) string // a line below the table; may be nil
 }
@@ -195,23 +195,23 @@ func writeRow[R fleetapi.Row](w *bufio.Writer, row R, end string) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprint(w, screen.Escape(string(text)), end)
+	_, err = fmt.Fprint(w, terminal.Escape(string(text)), end)
 	return err
 }
 
-// printTable writes tables of at most screen.PageRows rows.
+// printTable writes tables of at most terminal.PageRows rows.
 func (l list[R]) printTable(r *report) error {
 	var rows [][]string
 	var footnotes strings.Builder
 	shown := 0
 	total, err := l.read(r, func(row R) (err error) {
-		if len(rows) == screen.PageRows {
+		if len(rows) == terminal.PageRows {
 			_, err = fmt.Fprint(r.out, command.SparseTable(l.columns, rows, r.width))
 			rows = nil
 		}
 		rows = append(rows, l.cells(row))
 		if l.footnote != nil {
-			fmt.Fprintln(&footnotes, screen.Printable(l.footnote(row)))
+			fmt.Fprintln(&footnotes, terminal.Printable(l.footnote(row)))
 		}
 		shown++
 		return err
@@ -226,14 +226,14 @@ func (l list[R]) printTable(r *report) error {
 		_, err = fmt.Fprintf(r.out, "%s%s\n%s", table, l.count(shown, total), &footnotes)
 	case covered > 0:
 		_, err = fmt.Fprintf(r.out, "No matching %ss for the %s that the answer covers.\n",
-			l.noun, screen.Plural(covered, "agent"))
+			l.noun, terminal.Plural(covered, "agent"))
 	}
 	return err
 }
 
 func (l list[R]) count(shown, total int) string {
 	if shown < total {
-		return fmt.Sprintf("%d of %s; --limit 0 shows all.", shown, screen.Plural(total, l.noun))
+		return fmt.Sprintf("%d of %s; --limit 0 shows all.", shown, terminal.Plural(total, l.noun))
 	}
-	return screen.Plural(shown, l.noun) + "."
+	return terminal.Plural(shown, l.noun) + "."
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/bench"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Bench groups the subcommands of "testudo bench", which benchmark local clusters.
@@ -70,7 +70,7 @@ func (c *benchIntegrityCmd) Run(e *command.Env) error {
 	if err != nil {
 		return command.UsageError{Text: "--size: " + err.Error()}
 	}
-	s := screen.New(e.Err)
+	s := terminal.New(e.Err)
 	o := bench.Options{
 		Tree:     bench.Tree{Files: c.Files, Size: int64(size), Compressible: !c.Incompressible},
 		Workers:  c.Workers,
@@ -82,7 +82,7 @@ func (c *benchIntegrityCmd) Run(e *command.Env) error {
 		Dir:      c.Dir,
 		Progress: func(text string) { s.Linef("%s", text) },
 	}
-	bar := s.Progress("measuring", int64(o.Parts()), screen.Pieces)
+	bar := s.Progress("measuring", int64(o.Parts()), terminal.Pieces)
 	o.Done = func(parts int) { bar.Set(int64(parts)) }
 	report, err := bench.Integrity(e.Ctx, o)
 	bar.Done()
@@ -113,7 +113,7 @@ func findProgram(name string) (string, error) {
 
 // benchProgress returns a function that prints a benchmark's steps to standard error.
 func benchProgress(e *command.Env) func(text string) {
-	s := screen.New(e.Err)
+	s := terminal.New(e.Err)
 	return func(text string) { s.Linef("%s", text) }
 }
 

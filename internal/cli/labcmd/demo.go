@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/lab/demo"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Demo implements "testudo demo".
@@ -29,9 +29,9 @@ func (c *Demo) Validate() error {
 
 // Run starts a local cluster and runs the demonstration.
 func (c *Demo) Run(e *command.Env) error {
-	out := screen.New(e.Out)
+	out := terminal.New(e.Out)
 	if c.Once {
-		out = screen.New(e.Err)
+		out = terminal.New(e.Err)
 	}
 	result, err := demo.Run(e.Ctx, demo.Options{
 		Screen:  out,

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/lab/simulate"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Simulate groups the subcommands of "testudo simulate", which put load on a
@@ -80,7 +80,7 @@ func parseShare(text string) (float64, error) {
 
 // Run runs the simulation or the cleanup and prints the report.
 func (c *simulateAgentsCmd) Run(e *command.Env) error {
-	display := &simulationScreen{out: screen.New(e.Err)}
+	display := &simulationScreen{out: terminal.New(e.Err)}
 	o := simulate.Options{
 		Nodes:       c.Nodes,
 		Count:       c.Count,
@@ -115,7 +115,7 @@ func (c *simulateAgentsCmd) Run(e *command.Env) error {
 	}
 	if err != nil {
 		report.Converged = false
-		report.Problem = screen.OneLine(err.Error())
+		report.Problem = terminal.OneLine(err.Error())
 	}
 	if c.JSON {
 		if err := command.WriteJSON(e.Out, report); err != nil {
@@ -147,7 +147,7 @@ func (c *simulateAgentsCmd) cleanup(e *command.Env, o simulate.Options, display 
 		return command.WriteJSON(e.Out, removed)
 	}
 	_, err = fmt.Fprintf(e.Out, "Removed %s and %s.\n",
-		screen.Plural(removed.Agents, "agent"), screen.Plural(removed.Groups, "group"))
+		terminal.Plural(removed.Agents, "agent"), terminal.Plural(removed.Groups, "group"))
 	for _, name := range removed.Left {
 		fmt.Fprintf(e.Err, "testudo: kept etc/shared/%s because it contains files that the simulation didn't create\n", name)
 	}
@@ -159,11 +159,11 @@ const statusInterval = 5 * time.Second
 
 // simulationScreen displays the progress of a simulation.
 type simulationScreen struct {
-	out *screen.Screen
+	out *terminal.Screen
 
 	mu   sync.Mutex
 	what string
-	bar  *screen.Progress
+	bar  *terminal.Progress
 	next time.Duration // elapsed time at which the next status line is due
 }
 
@@ -187,7 +187,7 @@ func (s *simulationScreen) progress(what string, done, total int) {
 	defer s.mu.Unlock()
 	if what != s.what {
 		s.bar.Done()
-		s.bar = s.out.Progress(what, int64(total), screen.Pieces)
+		s.bar = s.out.Progress(what, int64(total), terminal.Pieces)
 		s.what = what
 	}
 	s.bar.Set(int64(done))
@@ -270,5 +270,5 @@ func simulationTable(r simulate.Report, width int) string {
 	for text, n := range r.Refusals {
 		rows = append(rows, []string{"  refused", fmt.Sprintf("%d times: %s", n, text)})
 	}
-	return screen.Table([]screen.Column{{Title: "simulation"}, {Title: ""}}, rows, width)
+	return terminal.Table([]terminal.Column{{Title: "simulation"}, {Title: ""}}, rows, width)
 }

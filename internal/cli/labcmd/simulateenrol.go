@@ -9,8 +9,8 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/ops/agentadmin"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // simulateEnrolCmd enrols simulated agents.
@@ -48,7 +48,7 @@ func (c *simulateEnrolCmd) Validate() error {
 
 // Run enrols the agents, or removes them with --cleanup, and prints the report.
 func (c *simulateEnrolCmd) Run(e *command.Env) error {
-	display := &simulationScreen{out: screen.New(e.Err)}
+	display := &simulationScreen{out: terminal.New(e.Err)}
 	if c.Cleanup != "" {
 		return c.cleanup(e, display)
 	}
@@ -114,7 +114,7 @@ func (c *simulateEnrolCmd) cleanup(e *command.Env, display *simulationScreen) er
 	if c.JSON {
 		return command.WriteJSON(e.Out, map[string]any{"agents": removed})
 	}
-	_, err = fmt.Fprintf(e.Out, "Removed %s.\n", screen.Plural(removed, "agent"))
+	_, err = fmt.Fprintf(e.Out, "Removed %s.\n", terminal.Plural(removed, "agent"))
 	return err
 }
 
@@ -169,5 +169,5 @@ func enrolTable(r simulate.EnrolReport, width int) string {
 		rows = append(rows, []string{"keys in " + h.Home, text})
 	}
 	rows = append(rows, verdictRow(r.Problem))
-	return screen.Table([]screen.Column{{Title: "enrolment"}, {Title: ""}}, rows, width)
+	return terminal.Table([]terminal.Column{{Title: "enrolment"}, {Title: ""}}, rows, width)
 }

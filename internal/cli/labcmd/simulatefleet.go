@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/simulate"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // simulateFleetCmd connects simulated agents to nodes and sends events.
@@ -56,7 +56,7 @@ const agentPort = "1514"
 
 // Run runs the simulated agents and prints the report.
 func (c *simulateFleetCmd) Run(e *command.Env) error {
-	display := &simulationScreen{out: screen.New(e.Err)}
+	display := &simulationScreen{out: terminal.New(e.Err)}
 	keys, err := c.keys(e, display)
 	if err != nil {
 		return asUsage(err)
@@ -88,7 +88,7 @@ func (c *simulateFleetCmd) Run(e *command.Env) error {
 	if err != nil {
 		return asUsage(err)
 	}
-	display.step(fmt.Sprintf("%s connect to %s", screen.Plural(len(keys), "agent"), strings.Join(c.Servers, ", ")))
+	display.step(fmt.Sprintf("%s connect to %s", terminal.Plural(len(keys), "agent"), strings.Join(c.Servers, ", ")))
 	fleet.Run(e.Ctx)
 	display.end()
 	report := fleet.Report()
@@ -129,7 +129,7 @@ func (c *simulateFleetCmd) keys(e *command.Env, display *simulationScreen) ([]ag
 	if err != nil {
 		return nil, err
 	}
-	display.step(fmt.Sprintf("%s enrol at %s", screen.Plural(c.Count, "agent"), strings.Join(c.Enrol, ", ")))
+	display.step(fmt.Sprintf("%s enrol at %s", terminal.Plural(c.Count, "agent"), strings.Join(c.Enrol, ", ")))
 	run.Run(e.Ctx)
 	display.end()
 	if e.Ctx.Err() != nil {
@@ -185,5 +185,5 @@ func fleetTable(r simulate.FleetReport, width int) string {
 		}
 	}
 	rows = append(rows, verdictRow(r.Problem))
-	return screen.Table([]screen.Column{{Title: "fleet"}, {Title: ""}}, rows, width)
+	return terminal.Table([]terminal.Column{{Title: "fleet"}, {Title: ""}}, rows, width)
 }

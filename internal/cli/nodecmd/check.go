@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // checkReport is the JSON output of "testudo node -t".
@@ -76,8 +76,8 @@ func (c *Node) checkText(e *command.Env, cfg *config.Config, problems []config.P
 			}
 			rows = append(rows, []string{s.Path, s.Value, s.Source})
 		}
-		columns := []screen.Column{{Title: "setting"}, {Title: "value"}, {Title: "from"}}
-		if _, err := io.WriteString(e.Out, screen.Table(columns, rows, e.Width())); err != nil {
+		columns := []terminal.Column{{Title: "setting"}, {Title: "value"}, {Title: "from"}}
+		if _, err := io.WriteString(e.Out, terminal.Table(columns, rows, e.Width())); err != nil {
 			return fmt.Errorf("write the settings: %w", err)
 		}
 	}
@@ -90,7 +90,7 @@ func (c *Node) checkText(e *command.Env, cfg *config.Config, problems []config.P
 		}
 	}
 	if count > 0 {
-		fmt.Fprintf(e.Err, "testudo: the configuration of %s has %s\n", cfg.Home, screen.Plural(count, "error"))
+		fmt.Fprintf(e.Err, "testudo: the configuration of %s has %s\n", cfg.Home, terminal.Plural(count, "error"))
 		return nil
 	}
 	what := fmt.Sprintf("%s %s of cluster %s", ctl.ConfiguredRole(cfg), cfg.Cluster.NodeName, cfg.Cluster.Name)

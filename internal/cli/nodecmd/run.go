@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/serve"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // run runs a node until a signal ends it or it fails. As in Wazuh, wazuh-clusterd exits with 0
@@ -19,7 +19,7 @@ func run(e *command.Env, n *serve.Node) error {
 		return err
 	}
 	if !n.LogToStderr { // after a daemon has started, e.Err is a closed pipe
-		fmt.Fprintf(e.Err, "%s: %s\n", filepath.Base(e.Args[0]), screen.OneLine(failure.Error()))
+		fmt.Fprintf(e.Err, "%s: %s\n", filepath.Base(e.Args[0]), terminal.OneLine(failure.Error()))
 	}
 	if n.AsClusterd {
 		return command.CodeError(command.ExitDone)

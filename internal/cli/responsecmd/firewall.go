@@ -12,8 +12,8 @@ import (
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/serve"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sdnotify"
+	"testudo/internal/platform/terminal"
 )
 
 // Firewall holds the subcommands of "testudo firewall".
@@ -52,7 +52,7 @@ func (c *firewallListCmd) Run(e *command.Env) error {
 	for i, b := range reply.Blocks {
 		rows[i] = []string{b.Address.String(), b.Until.Local().Format(time.DateTime)}
 	}
-	return e.PrintTable([]screen.Column{{Title: "address"}, {Title: "blocked until"}}, rows)
+	return e.PrintTable([]terminal.Column{{Title: "address"}, {Title: "blocked until"}}, rows)
 }
 
 type firewallRemoveCmd struct {

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // rulesetCheckCmd finds mistakes in rules and decoders.
@@ -42,14 +42,14 @@ func findingsText(r *authoring.CheckReport) string {
 	for _, f := range slices.Concat(r.Notes, r.Findings) {
 		text := fmt.Sprintf("%s: %s [%s]", f.Severity, f.Text, f.Name)
 		b.WriteString(authoring.FileMessage(f.File, f.Line, text))
-		fmt.Fprintf(&b, "    %s\n", screen.Printable(f.Advice))
+		fmt.Fprintf(&b, "    %s\n", terminal.Printable(f.Advice))
 	}
 	fmt.Fprintf(&b, "%s checked: %s, %s.\n",
-		screen.Plural(r.Files, "file"), screen.Plural(r.Errors, "error"), screen.Plural(r.Warnings, "warning"))
+		terminal.Plural(r.Files, "file"), terminal.Plural(r.Errors, "error"), terminal.Plural(r.Warnings, "warning"))
 	if !r.Loads {
 		b.WriteString("The ruleset doesn't load. Fix these errors and check again: there may be more.\n")
 	} else if r.Hidden > 0 {
-		fmt.Fprintf(&b, "Other files have %s; see --all.\n", screen.Plural(r.Hidden, "finding"))
+		fmt.Fprintf(&b, "Other files have %s; see --all.\n", terminal.Plural(r.Hidden, "finding"))
 	}
 	if r.Note != "" {
 		b.WriteString(r.Note + "\n")

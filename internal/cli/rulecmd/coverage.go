@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // rulesetCoverageCmd lists the rules that have no test.
@@ -44,16 +44,16 @@ func coverageText(c *authoring.CoverageReport) string {
 	if !c.IsLoaded {
 		return b.String() + rulesetRefused
 	}
-	fmt.Fprintf(&b, "%d of %s tested", c.Tested, screen.Plural(c.Rules, "rule"))
+	fmt.Fprintf(&b, "%d of %s tested", c.Tested, terminal.Plural(c.Rules, "rule"))
 	if c.Rules > 0 {
 		fmt.Fprintf(&b, " (%d%%)", 100*c.Tested/c.Rules)
 	}
 	b.WriteString(".\n")
 	if c.FailedCases > 0 {
-		fmt.Fprintf(&b, "Not counted: %s; see 'testudo ruleset test'.\n", screen.Plural(c.FailedCases, "failing case"))
+		fmt.Fprintf(&b, "Not counted: %s; see 'testudo ruleset test'.\n", terminal.Plural(c.FailedCases, "failing case"))
 	}
 	if c.Hidden > 0 {
-		fmt.Fprintf(&b, "Other files have %s; see --all.\n", screen.Plural(c.Hidden, "untested rule"))
+		fmt.Fprintf(&b, "Other files have %s; see --all.\n", terminal.Plural(c.Hidden, "untested rule"))
 	}
 	return b.String()
 }

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 	"testudo/internal/platform/textfile"
 )
 
@@ -74,7 +74,7 @@ func (s *logtestSession) tryAll(inputs ...io.Reader) (result error) {
 			prefix = s.File[i] + ": "
 		}
 		if prefix != "" && !s.JSON {
-			heading := "file     " + screen.Printable(s.File[i]) + "\n"
+			heading := "file     " + terminal.Printable(s.File[i]) + "\n"
 			if i > 0 {
 				heading = "\n" + heading
 			}

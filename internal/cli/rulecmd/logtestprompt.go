@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/term"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const promptHelp = `  :explain        show or hide the matching steps
@@ -96,7 +96,7 @@ func (s *logtestSession) promptLoop(readLine func() (string, error)) error {
 			s.Note("The ruleset's files have changed. Loading them; frequency rules count from zero.")
 		}
 		if err := s.try(line, 0); err != nil {
-			s.Note("%s", screen.OneLine(err.Error()))
+			s.Note("%s", terminal.OneLine(err.Error()))
 		}
 	}
 }
@@ -128,7 +128,7 @@ func (s *logtestSession) command(line string) bool {
 		s.Note("Lines are from %s.", argument)
 	case name == ":reset":
 		if err := s.finish(); err != nil {
-			s.Note("%s", screen.OneLine(err.Error()))
+			s.Note("%s", terminal.OneLine(err.Error()))
 		}
 		s.Note("The earlier lines are forgotten.")
 	default:

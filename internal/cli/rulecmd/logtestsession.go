@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/rules/logtime"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/linetest"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // errLineRefused reports that one line was rejected. The session remains usable.
@@ -64,7 +64,7 @@ func (s *logtestSession) finish() error {
 		return s.Print(a.JSON + "\n")
 	}
 	lines := append([]string{"", "end of the input"}, s.sigmaLines(a)...)
-	return s.Print(screen.PrintableLines(lines))
+	return s.Print(terminal.PrintableLines(lines))
 }
 
 // try analyses a log line and prints the result. number is the line number in the input

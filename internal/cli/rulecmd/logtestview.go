@@ -10,8 +10,8 @@ import (
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
 	"testudo/internal/cli/command"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // maxWarnings is the maximum number of warnings to print. A ruleset whose CDB lists are
@@ -32,7 +32,7 @@ func noteWarnings(e *command.Env, warnings []string) {
 		e.Note("WARNING: %s", warning)
 	}
 	if more := len(warnings) - maxWarnings; more > 0 {
-		e.Note("%s; see 'testudo ruleset check'", screen.Plural(more, "more warning"))
+		e.Note("%s; see 'testudo ruleset check'", terminal.Plural(more, "more warning"))
 	}
 }
 
@@ -61,7 +61,7 @@ func (s *logtestSession) text(a *logtest.Answer, line string, number int) string
 			lines = append(lines, s.Hints.Complete(answer))
 		}
 	}
-	return screen.PrintableLines(lines)
+	return terminal.PrintableLines(lines)
 }
 
 func resultLines(out *logtest.Output, report *explain.Report) []string {

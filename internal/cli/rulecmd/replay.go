@@ -15,7 +15,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Replay shows which alerts recorded logs would have raised (docs/reference/replay.md).
@@ -95,13 +95,13 @@ func (c *Replay) Run(e *command.Env) error {
 		return err
 	}
 
-	progress := screen.New(e.Err).Progress("Replaying", size, screen.Bytes)
+	progress := terminal.New(e.Err).Progress("Replaying", size, terminal.Bytes)
 	summaryTo := e.Out
 	alerts := bufio.NewWriterSize(e.Out, 64<<10)
 	if c.JSON {
 		summaryTo = e.Err
 		o.Alert = alertWriter(alerts, o.Renderer)
-		if screen.New(e.Out).Terminal() {
+		if terminal.New(e.Out).Terminal() {
 			progress = nil // the bar would overwrite alerts
 		}
 	}
@@ -112,7 +112,7 @@ func (c *Replay) Run(e *command.Env) error {
 		return err
 	}
 
-	summary := c.summary(report, screen.New(summaryTo).Width())
+	summary := c.summary(report, terminal.New(summaryTo).Width())
 	if _, err := fmt.Fprint(summaryTo, summary); err != nil {
 		return fmt.Errorf("write the summary: %w", err)
 	}
@@ -216,7 +216,7 @@ func alertWriter(out *bufio.Writer, r *alert.Renderer) func(*event.Event, *event
 		}
 		line = append(line, '\n')
 		position += int64(len(line))
-		if _, err := out.WriteString(screen.Escape(string(line))); err != nil {
+		if _, err := out.WriteString(terminal.Escape(string(line))); err != nil {
 			return fmt.Errorf("write the alerts: %w", err)
 		}
 		return nil
@@ -227,13 +227,13 @@ func alertWriter(out *bufio.Writer, r *alert.Renderer) func(*event.Event, *event
 func (c *Replay) verdict(r *replay.Report) error {
 	var reasons []string
 	if high := countAlerts(r.Rules, command.ValueOr(c.FailLevel, maxLevel+1)); high > 0 {
-		reasons = append(reasons, fmt.Sprintf("%s of level %d or higher", screen.Plural(high, "alert"), *c.FailLevel))
+		reasons = append(reasons, fmt.Sprintf("%s of level %d or higher", terminal.Plural(high, "alert"), *c.FailLevel))
 	}
 	if slices.Contains(c.FailOn, string(replay.Added)) && r.Added != nil {
-		reasons = append(reasons, "the draft adds "+screen.Plural(countAlerts(r.Added, 0), "alert"))
+		reasons = append(reasons, "the draft adds "+terminal.Plural(countAlerts(r.Added, 0), "alert"))
 	}
 	if slices.Contains(c.FailOn, string(replay.Removed)) && r.Removed != nil {
-		reasons = append(reasons, "the draft removes "+screen.Plural(countAlerts(r.Removed, 0), "alert"))
+		reasons = append(reasons, "the draft removes "+terminal.Plural(countAlerts(r.Removed, 0), "alert"))
 	}
 	switch {
 	case r.IsPartial:

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/author/replay"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // replayView builds the summary of a replay.
@@ -21,16 +21,16 @@ type replayView struct {
 func (c *Replay) summary(r *replay.Report, width int) string {
 	v := &replayView{top: c.Top, width: width}
 	const layout = "2006-01-02 15:04:05 -0700"
-	v.WriteString(screen.Plural(r.Events, "event"))
+	v.WriteString(terminal.Plural(r.Events, "event"))
 	if !r.From.IsZero() {
 		fmt.Fprintf(v, " from %s to %s", r.From.Format(layout), r.To.Format(layout))
 	}
-	fmt.Fprintf(v, ": %s", screen.Plural(r.Alerts, "alert"))
+	fmt.Fprintf(v, ": %s", terminal.Plural(r.Alerts, "alert"))
 	if c.Rules != nil {
 		v.WriteString(" with the draft")
 	}
 	fmt.Fprintf(v, ".\nRead %s. Events without a time: %d; without a decoder: %d.\n",
-		screen.Plural(r.Lines, "line"), r.Untimed.Total, r.Undecoded.Total)
+		terminal.Plural(r.Lines, "line"), r.Untimed.Total, r.Undecoded.Total)
 	v.alerts(r)
 	v.kinds(r.Untimed, "Without a time, and so at that of the line before")
 	v.kinds(r.Undecoded, "Without a decoder")
@@ -48,12 +48,12 @@ func (c *Replay) summary(r *replay.Report, width int) string {
 		remarks = append(remarks, "Partial: the replay was interrupted, and the rest of the input is missing.")
 	}
 	if remarks != nil {
-		v.WriteString("\n" + screen.PrintableLines(remarks))
+		v.WriteString("\n" + terminal.PrintableLines(remarks))
 	}
 	return v.String()
 }
 
-func numberColumn(title string) screen.Column { return screen.Column{Title: title, Right: true} }
+func numberColumn(title string) terminal.Column { return terminal.Column{Title: title, Right: true} }
 
 // alerts adds the tables by level, rule and address.
 func (v *replayView) alerts(r *replay.Report) {
@@ -65,7 +65,7 @@ func (v *replayView) alerts(r *replay.Report) {
 			levels = append(levels, []string{strconv.Itoa(level), strconv.Itoa(n)})
 		}
 	}
-	v.table([]screen.Column{numberColumn("LEVEL"), numberColumn("ALERTS")}, levels, 0)
+	v.table([]terminal.Column{numberColumn("LEVEL"), numberColumn("ALERTS")}, levels, 0)
 	// The highest levels come first, so that --top never hides a break-in behind noise.
 	highestFirst := func(a, b replay.RuleCount) int { return b.Rule.Level - a.Rule.Level }
 	for _, c := range slices.SortedStableFunc(slices.Values(r.Rules), highestFirst) {
@@ -76,7 +76,7 @@ func (v *replayView) alerts(r *replay.Report) {
 			c.Rule.Description,
 		})
 	}
-	v.table([]screen.Column{
+	v.table([]terminal.Column{
 		numberColumn("RULE"),
 		numberColumn("LEVEL"),
 		numberColumn("ALERTS"),
@@ -85,7 +85,7 @@ func (v *replayView) alerts(r *replay.Report) {
 	for _, a := range r.Addresses.Entries {
 		addresses = append(addresses, []string{a.Key, strconv.Itoa(a.Count), strconv.Itoa(a.Level)})
 	}
-	v.table([]screen.Column{{Title: "ADDRESS"}, numberColumn("ALERTS"), numberColumn("HIGHEST LEVEL")}, addresses, v.top)
+	v.table([]terminal.Column{{Title: "ADDRESS"}, numberColumn("ALERTS"), numberColumn("HIGHEST LEVEL")}, addresses, v.top)
 	v.noteRough(r.Addresses)
 }
 
@@ -99,7 +99,7 @@ func (v *replayView) kinds(r replay.Ranking, title string) {
 	for _, kind := range r.Entries {
 		rows = append(rows, []string{strconv.Itoa(kind.Count), kind.Place, kind.Example})
 	}
-	v.table([]screen.Column{numberColumn("EVENTS"), {Title: "FIRST"}, {Title: "BEGINNING"}}, rows, v.top)
+	v.table([]terminal.Column{numberColumn("EVENTS"), {Title: "FIRST"}, {Title: "BEGINNING"}}, rows, v.top)
 	v.noteRough(r)
 }
 
@@ -112,7 +112,7 @@ func (v *replayView) noteRough(r replay.Ranking) {
 // changes adds the table of alerts that a draft adds or removes.
 func (v *replayView) changes(r *replay.Report) {
 	fmt.Fprintf(v, "\nThe draft adds %s and removes %d.\n",
-		screen.Plural(countAlerts(r.Added, 0), "alert"), countAlerts(r.Removed, 0))
+		terminal.Plural(countAlerts(r.Added, 0), "alert"), countAlerts(r.Removed, 0))
 	rows := make([][]string, 0, len(r.Added)+len(r.Removed))
 	for i, c := range slices.Concat(r.Added, r.Removed) {
 		sign := "+"
@@ -127,7 +127,7 @@ func (v *replayView) changes(r *replay.Report) {
 			c.Rule.Description,
 		})
 	}
-	v.table([]screen.Column{
+	v.table([]terminal.Column{
 		numberColumn("ALERTS"),
 		numberColumn("RULE"),
 		numberColumn("LEVEL"),
@@ -137,17 +137,17 @@ func (v *replayView) changes(r *replay.Report) {
 }
 
 // table adds a line break and the first rows of a table, or all rows if top is 0.
-func (v *replayView) table(columns []screen.Column, rows [][]string, top int) {
+func (v *replayView) table(columns []terminal.Column, rows [][]string, top int) {
 	if len(rows) == 0 {
 		return
 	}
 	shown := rows[:min(len(rows), cmp.Or(top, len(rows)))]
 	for _, row := range shown {
 		for i := range row {
-			row[i] = screen.Printable(row[i])
+			row[i] = terminal.Printable(row[i])
 		}
 	}
-	v.WriteString("\n" + screen.Table(columns, shown, v.width))
+	v.WriteString("\n" + terminal.Table(columns, shown, v.width))
 	if more := len(rows) - len(shown); more > 0 {
 		fmt.Fprintf(v, "and %d more; --top 0 shows all\n", more)
 	}

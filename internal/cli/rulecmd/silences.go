@@ -11,7 +11,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertsource"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Silences groups the subcommands of "testudo silences".
@@ -45,7 +45,7 @@ func (c *silencesListCmd) Run(e *command.Env) error {
 		return command.WriteJSON(e.Verbatim(), all)
 	}
 	if all.Note != "" {
-		e.Note("testudo: %s", screen.OneLine(all.Note))
+		e.Note("testudo: %s", terminal.OneLine(all.Note))
 	}
 	if len(all.Items) == 0 {
 		return e.Print("No silences.\n")
@@ -64,7 +64,7 @@ func describeSilence(s *editapi.Silence) string {
 	var b strings.Builder
 	line := func(name, value string) {
 		if value != "" {
-			fmt.Fprintf(&b, "%-8s %s\n", name, screen.OneLine(value))
+			fmt.Fprintf(&b, "%-8s %s\n", name, terminal.OneLine(value))
 		}
 	}
 	line("silence", s.ID)

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/author/ruletest"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/authoring"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // rulesetTestCmd runs the test files of rules and decoders.
@@ -48,12 +48,12 @@ func (c *rulesetTestCmd) text(r *authoring.TestReport) string {
 	if !r.IsLoaded() {
 		return b.String() + rulesetRefused
 	}
-	fmt.Fprintf(&b, "%s: %d passed, %d failed", screen.Plural(len(r.Cases), "case"), r.Passed, r.Failed)
+	fmt.Fprintf(&b, "%s: %d passed, %d failed", terminal.Plural(len(r.Cases), "case"), r.Passed, r.Failed)
 	if r.Skipped > 0 {
 		fmt.Fprintf(&b, ", %d skipped", r.Skipped)
 	}
 	if len(r.Errors) > 0 {
-		b.WriteString("; " + screen.Plural(len(r.Errors), "error"))
+		b.WriteString("; " + terminal.Plural(len(r.Errors), "error"))
 	}
 	return b.String() + ".\n"
 }

@@ -10,10 +10,10 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/cli/command"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Senders groups the subcommands of "testudo senders".
@@ -25,12 +25,12 @@ type Senders struct {
 
 // send runs a request. It prints the report as JSON, or else the result of describe, which also gets
 // the node's home or URL.
-func send(e *command.Env, flags *command.ClusterFlags, r senders.Request, describe func(senders.Report, string) string) error {
+func send(e *command.Env, flags *command.ClusterFlags, r ingesttoken.Request, describe func(ingesttoken.Report, string) string) error {
 	client, where, err := flags.Connect(e)
 	if err != nil {
 		return err
 	}
-	report, err := ctl.Send(e.Ctx, client, senders.Command, r)
+	report, err := ctl.Send(e.Ctx, client, ingesttoken.Command, r)
 	switch {
 	case err != nil:
 		return command.WithRemedy(err, where)
@@ -45,10 +45,10 @@ func note(text string, nodes []string) string {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return text + ": " + screen.Printable(strings.Join(nodes, ", ")) + ".\n"
+	return text + ": " + terminal.Printable(strings.Join(nodes, ", ")) + ".\n"
 }
 
-func noteUnable(r senders.Report) string {
+func noteUnable(r ingesttoken.Report) string {
 	return note("Don't send to these nodes, which run Wazuh or an older Testudo", r.Unable)
 }
 
@@ -61,11 +61,11 @@ type addCmd struct {
 
 // Run adds a token, and shows how to use it.
 func (c *addCmd) Run(e *command.Env) error {
-	r := senders.Request{Op: senders.OpAdd, Sender: httpinput.Sender{Name: c.Name, Field: c.Field}}
+	r := ingesttoken.Request{Op: ingesttoken.OpAdd, Sender: httpinput.Sender{Name: c.Name, Field: c.Field}}
 	if c.Renew {
-		r.Op = senders.OpRenew
+		r.Op = ingesttoken.OpRenew
 	}
-	return send(e, &c.ClusterFlags, r, func(report senders.Report, where string) string {
+	return send(e, &c.ClusterFlags, r, func(report ingesttoken.Report, where string) string {
 		return fmt.Sprintf("The token of sender %s, shown only once:\n\n  %s\n\n", c.Name, report.Token) +
 			c.example(report.Token, where) +
 			note("These nodes didn't answer, and ask the sender to retry until they have the token", report.Unreached) +
@@ -117,13 +117,13 @@ type removeCmd struct {
 
 // Run ends tokens.
 func (c *removeCmd) Run(e *command.Env) error {
-	r := senders.Request{Op: senders.OpRemove, Sender: httpinput.Sender{Name: c.Name}}
+	r := ingesttoken.Request{Op: ingesttoken.OpRemove, Sender: httpinput.Sender{Name: c.Name}}
 	done := "Removed sender " + c.Name + ".\n"
 	if c.Old {
-		r.Op = senders.OpRemoveOld
+		r.Op = ingesttoken.OpRemoveOld
 		done = "Sender " + c.Name + " has only its newest token.\n"
 	}
-	return send(e, &c.ClusterFlags, r, func(report senders.Report, _ string) string {
+	return send(e, &c.ClusterFlags, r, func(report ingesttoken.Report, _ string) string {
 		return done + note("These nodes didn't answer, and accept the removed tokens until they reach the master",
 			report.Unreached)
 	})
@@ -133,7 +133,7 @@ type listCmd struct{ command.ClusterFlags }
 
 // Run prints the senders.
 func (c *listCmd) Run(e *command.Env) error {
-	return send(e, &c.ClusterFlags, senders.Request{Op: senders.OpList}, func(r senders.Report, _ string) string {
+	return send(e, &c.ClusterFlags, ingesttoken.Request{Op: ingesttoken.OpList}, func(r ingesttoken.Report, _ string) string {
 		return table(r.Senders, e.Width()) +
 			lastRefusal("Unknown and removed senders", r.Strangers) +
 			note("The counts lack these nodes, which didn't answer", r.Unreached) +
@@ -141,7 +141,7 @@ func (c *listCmd) Run(e *command.Env) error {
 	})
 }
 
-func table(list []senders.Entry, width int) string {
+func table(list []ingesttoken.Entry, width int) string {
 	if len(list) == 0 {
 		return "The cluster has no senders. Add one with 'testudo senders add NAME'.\n"
 	}
@@ -150,12 +150,12 @@ func table(list []senders.Entry, width int) string {
 	for i, s := range list {
 		last := "-"
 		if s.Events > 0 {
-			last = screen.FormatTime(&s.LastEvent)
+			last = terminal.FormatTime(&s.LastEvent)
 		}
-		name := screen.Printable(s.Name)
+		name := terminal.Printable(s.Name)
 		rows[i] = []string{
 			name,
-			screen.OrDash(screen.Printable(s.Field)),
+			terminal.OrDash(terminal.Printable(s.Field)),
 			fmt.Sprint(s.Tokens),
 			fmt.Sprint(s.Events),
 			last,
@@ -164,7 +164,7 @@ func table(list []senders.Entry, width int) string {
 		}
 		refusals.WriteString(lastRefusal(name, s.Counts))
 	}
-	columns := []screen.Column{
+	columns := []terminal.Column{
 		{Title: "Name"},
 		{Title: "Field"},
 		{Title: "Tokens"},
@@ -173,7 +173,7 @@ func table(list []senders.Entry, width int) string {
 		{Title: "Deferred"},
 		{Title: "Refused"},
 	}
-	return screen.Table(columns, rows, width) + "\nEach node counts from its start. " +
+	return terminal.Table(columns, rows, width) + "\nEach node counts from its start. " +
 		"Shippers repeat a deferred request, and drop a refused one.\n" + refusals.String()
 }
 
@@ -188,5 +188,5 @@ func lastRefusal(who string, c httpinput.Counts) string {
 		return ""
 	}
 	return fmt.Sprintf("%s: %d %s, last at %s: %s\n",
-		who, count, outcome, screen.FormatTime(&c.LastRefusal), screen.Printable(c.Cause))
+		who, count, outcome, terminal.FormatTime(&c.LastRefusal), terminal.Printable(c.Cause))
 }

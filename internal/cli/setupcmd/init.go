@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/ops/setup"
 )
 
@@ -62,11 +62,11 @@ func (c *Init) Validate() error {
 	if c.Unattended && (c.Force || c.JSON) {
 		return errors.New("--unattended can't be used with --force or --json")
 	}
-	r, err := release.Parse(c.Version)
+	r, err := wazuhversion.Parse(c.Version)
 	isSupported := err == nil && r.IsSupported()
-	if c.Version != release.Auto && !isSupported {
+	if c.Version != wazuhversion.Auto && !isSupported {
 		return fmt.Errorf("--version: give auto or a version such as %s; Testudo supports %s",
-			release.Newest, release.SupportedRange)
+			wazuhversion.Newest, wazuhversion.SupportedRange)
 	}
 	_, err = c.list()
 	return cmp.Or(c.checkSecrets(), c.checkPorts(), err)

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/ops/setup"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 	"testudo/internal/platform/textfile"
 )
 
@@ -130,8 +130,8 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 	e.Hints.SetHome(dir)
 
 	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\n",
-		screen.Printable(j.Identity.Cluster), screen.Printable(j.Master), screen.Printable(j.Via))
-	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], screen.Printable(j.Self.Name), dir)
+		terminal.Printable(j.Identity.Cluster), terminal.Printable(j.Master), terminal.Printable(j.Via))
+	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], terminal.Printable(j.Self.Name), dir)
 	report := joinReport{Home: dir, Peer: j.Self, Master: j.Master}
 	next := "# start the witness"
 	lacksPort := false

@@ -7,10 +7,10 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/cli/command"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // addCluster adds what a running node knows about its cluster, and sets Well.
@@ -31,7 +31,7 @@ func (r *statusReport) addCluster(ctx context.Context) {
 		for _, c := range r.Conditions {
 			r.addProblem(c.Severity, c.Detail, c.Remedy)
 		}
-		r.addProblem(why.Warning, "The state of the cluster is unknown: "+screen.OneLine(err.Error()), "")
+		r.addProblem(health.Warning, "The state of the cluster is unknown: "+terminal.OneLine(err.Error()), "")
 	}
 	if r.remote != nil {
 		r.Agents, _ = r.remote.CountAgents(asking) // the user may lack the permission
@@ -51,8 +51,8 @@ func (r *statusReport) client() *ctl.Client {
 // answers reports whether the home has a node, not a witness, that runs and answers.
 func (r *statusReport) answers() bool { return r.Running && r.Error == "" && r.witness == "" }
 
-func (r *statusReport) addProblem(severity why.Severity, text, remedy string) {
-	r.Problems = append(r.Problems, why.Finding{Severity: severity, Node: r.Node, Text: r.Node + ": " + text, Remedy: remedy})
+func (r *statusReport) addProblem(severity health.Severity, text, remedy string) {
+	r.Problems = append(r.Problems, health.Finding{Severity: severity, Node: r.Node, Text: r.Node + ": " + text, Remedy: remedy})
 }
 
 // countAgents returns the number of agents in each state, or nil if the database doesn't answer.
@@ -68,7 +68,7 @@ func countAgents(ctx context.Context, dir string) map[string]int {
 
 // text formats the report for one screen. Its last line says whether everything is well.
 func (r *statusReport) text(width int) string {
-	text := screen.Printable(r.summary()) + "\n"
+	text := terminal.Printable(r.summary()) + "\n"
 	if !r.answers() {
 		return text
 	}
@@ -86,7 +86,7 @@ func (r *statusReport) text(width int) string {
 	}
 	text += r.DiskText()
 	for _, note := range r.Notes {
-		text += screen.Printable(note) + "\n"
+		text += terminal.Printable(note) + "\n"
 	}
 	text += "\n" + ctl.ProblemsText(r.Problems)
 	switch {
@@ -97,5 +97,5 @@ func (r *statusReport) text(width int) string {
 	case len(r.Problems) == 0:
 		return text + "No node reports a problem, but this one isn't ready yet.\n"
 	}
-	return text + screen.Plural(len(r.Problems), "problem") + "; 'testudo doctor' says what to do.\n"
+	return text + terminal.Plural(len(r.Problems), "problem") + "; 'testudo doctor' says what to do.\n"
 }

@@ -6,13 +6,13 @@ import (
 	"strings"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Doctor implements "testudo doctor".
@@ -80,10 +80,10 @@ func (c *Doctor) explain(e *command.Env) error {
 	}
 	code := 0
 	for _, r := range reports {
-		if r.State != why.Well || r.Silent {
+		if r.State != health.Well || r.Silent {
 			code = max(code, exitWarnings)
 		}
-		if slices.ContainsFunc(r.Findings, func(f why.Finding) bool { return f.Severity == why.Critical }) {
+		if slices.ContainsFunc(r.Findings, func(f health.Finding) bool { return f.Severity == health.Critical }) {
 			code = exitErrors
 		}
 	}
@@ -96,19 +96,19 @@ func (c *Doctor) text(r doctor.Report) string {
 	count := map[doctor.Severity]int{}
 	for _, f := range r.Findings {
 		count[f.Severity]++
-		fmt.Fprintf(&b, "%s  %-13s  %s\n", marks[f.Severity], screen.Printable(f.Check), screen.Printable(f.Text))
+		fmt.Fprintf(&b, "%s  %-13s  %s\n", marks[f.Severity], terminal.Printable(f.Check), terminal.Printable(f.Text))
 		if f.Remedy != "" {
-			fmt.Fprintf(&b, "%21s%s\n", "to do: ", screen.Printable(f.Remedy))
+			fmt.Fprintf(&b, "%21s%s\n", "to do: ", terminal.Printable(f.Remedy))
 		}
 	}
 	if c.Problems && r.Unchecked != nil { // otherwise a finding says it
-		fmt.Fprintln(&b, screen.Printable(why.UncheckedNote(r.Unchecked)))
+		fmt.Fprintln(&b, terminal.Printable(health.UncheckedNote(r.Unchecked)))
 	}
 	if r.Worst == doctor.Fine {
-		fmt.Fprintf(&b, "%s is fine.\n", screen.Printable(r.Home))
+		fmt.Fprintf(&b, "%s is fine.\n", terminal.Printable(r.Home))
 		return b.String()
 	}
 	fmt.Fprintf(&b, "%s: %s, %s.\n",
-		screen.Printable(r.Home), screen.Plural(count[doctor.Error], "error"), screen.Plural(count[doctor.Warning], "warning"))
+		terminal.Printable(r.Home), terminal.Plural(count[doctor.Error], "error"), terminal.Plural(count[doctor.Warning], "warning"))
 	return b.String()
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Sources groups the subcommands of "testudo sources".
@@ -49,7 +49,7 @@ func (c *sourcesListCmd) Run(e *command.Env) error {
 	}
 	err = e.Show(c.JSON, list, c.describe(e, list))
 	for _, gap := range list.Gaps {
-		fmt.Fprintf(e.Err, "testudo: the list is incomplete: %s: %s\n", screen.Printable(gap.Node), screen.Printable(gap.Reason))
+		fmt.Fprintf(e.Err, "testudo: the list is incomplete: %s: %s\n", terminal.Printable(gap.Node), terminal.Printable(gap.Reason))
 	}
 	if err == nil && !list.Complete {
 		return command.CodeError(command.ExitIncomplete)
@@ -70,9 +70,9 @@ func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {
 		if len(item.Shapes) == 0 || c.Search == "" && item.State != source.NotUnderstood {
 			continue
 		}
-		fmt.Fprintf(&b, "\nNot understood, from %s (ID %s):\n", screen.Printable(item.Title()), screen.Printable(item.ID))
+		fmt.Fprintf(&b, "\nNot understood, from %s (ID %s):\n", terminal.Printable(item.Title()), terminal.Printable(item.ID))
 		for _, s := range item.Shapes {
-			text := screen.Printable(cmp.Or(s.Sample, s.Shape))
+			text := terminal.Printable(cmp.Or(s.Sample, s.Shape))
 			if s.IsCut {
 				text += "..."
 			}
@@ -86,7 +86,7 @@ func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {
 }
 
 func sourceTable(items []source.Item, width int) string {
-	columns := []screen.Column{
+	columns := []terminal.Column{
 		{Title: "source"},
 		{Title: "kind", Optional: true},
 		{Title: "per min", Right: true},
@@ -106,10 +106,10 @@ func sourceTable(items []source.Item, width int) string {
 		}
 		cells := []string{item.Title(), string(item.Kind), rate, last, item.Share(), string(item.State), item.Node, item.ID}
 		for _, cell := range cells {
-			rows[i] = append(rows[i], screen.OrDash(screen.Printable(cell)))
+			rows[i] = append(rows[i], terminal.OrDash(terminal.Printable(cell)))
 		}
 	}
-	return screen.Table(columns, rows, width)
+	return terminal.Table(columns, rows, width)
 }
 
 type sourcesAcceptCmd struct {

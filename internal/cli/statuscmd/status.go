@@ -17,13 +17,13 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/checkup"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
 )
 
 // Status reports whether the node is running and ready, and whether its cluster is well.
@@ -70,7 +70,7 @@ func (r *statusReport) ready() bool { return r.Ready != nil && *r.Ready }
 
 // hasSettled is like ready, but also waits for the node to withdraw its warning about a slow start.
 func (r *statusReport) hasSettled() bool {
-	isWarning := func(c status.Condition) bool { return c.Name == checkup.NotReady.Name }
+	isWarning := func(c status.Condition) bool { return c.Name == selfcheck.NotReady.Name }
 	return r.ready() && !slices.ContainsFunc(r.Conditions, isWarning)
 }
 
@@ -111,12 +111,12 @@ func (c *Status) watch(e *command.Env, read func() (statusReport, error)) error 
 		r, err := read()
 		if err != nil {
 			r.State = "unknown"
-			r.Error = screen.OneLine(err.Error())
+			r.Error = terminal.OneLine(err.Error())
 		}
 		r.addCluster(e.Ctx)
 		return r
 	}
-	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *screen.Screen, r statusReport) error {
+	return command.RefreshLoop(e, c.Every, 0, fetch, func(out *terminal.Screen, r statusReport) error {
 		text := time.Now().Format(time.TimeOnly) + "  " + r.text(out.Width())
 		switch {
 		case c.JSON:
@@ -196,7 +196,7 @@ func readStatus(ctx context.Context, dir string) (r statusReport, err error) {
 		if r.Status, err = ctl.New(dir).Status(ctx); err == nil {
 			return r, nil
 		}
-		r.Error = screen.OneLine(err.Error())
+		r.Error = terminal.OneLine(err.Error())
 	} else if ctl.HasPIDFile(dir) {
 		r.State = "dead"
 	}

@@ -5,14 +5,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/node/checkup"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/status"
 )
 
 func TestStatus_WaitsUntilASlowStartIsNoWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		slowStart := status.Condition{Name: checkup.NotReady.Name}
+		slowStart := status.Condition{Name: selfcheck.NotReady.Name}
 		other := status.Condition{Name: "other"}
 		answers := []ctl.Status{
 			{Ready: new(false)},

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Watch implements "testudo ctl watch".
@@ -24,11 +24,11 @@ func (c *Watch) Validate() error { return command.CheckRefresh(c.Every) }
 
 // clusterSnapshot is the result of one refresh of "testudo ctl watch".
 type clusterSnapshot struct {
-	Time   time.Time       `json:"time"`
-	Lost   []why.Finding   `json:"lost,omitempty"`
-	Health json.RawMessage `json:"health,omitempty"`
-	States []why.Report    `json:"reports,omitempty"`
-	Error  string          `json:"error,omitempty"`
+	Time   time.Time        `json:"time"`
+	Lost   []health.Finding `json:"lost,omitempty"`
+	Health json.RawMessage  `json:"health,omitempty"`
+	States []health.Report  `json:"reports,omitempty"`
+	Error  string           `json:"error,omitempty"`
 
 	health nodeinfo.Health
 }
@@ -46,7 +46,7 @@ func (c *Watch) Run(e *command.Env) error {
 	}
 	fetch := func() clusterSnapshot { return snapshotCluster(e.Ctx, client, dir) }
 	lost := false
-	err = command.RefreshLoop(e, c.Every, c.Times, fetch, func(out *screen.Screen, p clusterSnapshot) error {
+	err = command.RefreshLoop(e, c.Every, c.Times, fetch, func(out *terminal.Screen, p clusterSnapshot) error {
 		lost = len(p.Lost) > 0
 		return c.show(e, out, p)
 	})
@@ -60,7 +60,7 @@ func (c *Watch) Run(e *command.Env) error {
 func snapshotCluster(ctx context.Context, client *ctl.Client, dir string) clusterSnapshot {
 	p := clusterSnapshot{Time: time.Now().UTC().Truncate(time.Millisecond)}
 	if err := p.read(ctx, client); err != nil {
-		p.Error = screen.OneLine(command.WithRemedy(err, dir).Error())
+		p.Error = terminal.OneLine(command.WithRemedy(err, dir).Error())
 	}
 	return p
 }
@@ -69,7 +69,7 @@ func (p *clusterSnapshot) read(ctx context.Context, client *ctl.Client) (err err
 	if p.States, err = client.Why(ctx, ""); err != nil {
 		return err
 	}
-	p.Lost = why.Lost(p.States)
+	p.Lost = health.Lost(p.States)
 	if p.health, err = client.Health(ctx, nil); err != nil {
 		return err
 	}
@@ -77,13 +77,13 @@ func (p *clusterSnapshot) read(ctx context.Context, client *ctl.Client) (err err
 	return nil
 }
 
-func (c *Watch) show(e *command.Env, out *screen.Screen, p clusterSnapshot) error {
+func (c *Watch) show(e *command.Env, out *terminal.Screen, p clusterSnapshot) error {
 	if c.JSON {
 		return command.WriteLine(e.Out, p)
 	}
 	text := p.Time.Local().Format(time.TimeOnly) + "\n"
 	for _, f := range p.Lost {
-		text += " ! " + screen.Printable(f.Text) + "\n"
+		text += " ! " + terminal.Printable(f.Text) + "\n"
 	}
 	if len(p.States) > 0 {
 		text += ctl.StatesTable(p.States, p.Time, out.Width())

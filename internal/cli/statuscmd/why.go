@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/preflight"
@@ -31,14 +31,14 @@ type Why struct {
 // Run explains the state of a node. The exit code is 3 if the node isn't healthy.
 func (c *Why) Run(e *command.Env) error {
 	reports, err := c.explain(e)
-	if err == nil && slices.ContainsFunc(reports, func(r why.Report) bool { return r.State != why.Well }) {
+	if err == nil && slices.ContainsFunc(reports, func(r health.Report) bool { return r.State != health.Well }) {
 		return command.CodeError(command.ExitUnhealthy)
 	}
 	return err
 }
 
 // explain prints the reports on a node, and returns them.
-func (c *Why) explain(e *command.Env) ([]why.Report, error) {
+func (c *Why) explain(e *command.Env) ([]health.Report, error) {
 	client, dir, err := c.Connect(e)
 	if err != nil {
 		return nil, err
@@ -64,7 +64,7 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 	case err == nil && c.Node == "" && !c.JSON:
 		all, _ := client.Why(e.Ctx, "") // ignore the error: the report on this node shows a missing master
 		others = ctl.OthersText(all, name)
-	case fault.Has(err, fault.NotRunning):
+	case errcode.Has(err, errcode.NotRunning):
 		reports = ctl.StoppedReport(dir, name)
 		err = nil
 		if name == cfg.Cluster.NodeName {
@@ -92,20 +92,20 @@ func (c *Why) explain(e *command.Env) ([]why.Report, error) {
 }
 
 // complete looks elsewhere for a node whose state is unknown, and applies problemsOnly.
-func (c *Why) complete(ctx context.Context, client *ctl.Client, r *why.Report) error {
-	if r.State == why.Unknown && !describeWitness(ctx, client, r) {
+func (c *Why) complete(ctx context.Context, client *ctl.Client, r *health.Report) error {
+	if r.State == health.Unknown && !describeWitness(ctx, client, r) {
 		if err := addStoredFindings(ctx, client, r); err != nil {
 			return err
 		}
 	}
 	if c.problemsOnly {
-		r.Findings = slices.DeleteFunc(r.Findings, func(f why.Finding) bool { return f.Severity == why.Note })
+		r.Findings = slices.DeleteFunc(r.Findings, func(f health.Finding) bool { return f.Severity == health.Note })
 	}
 	return nil
 }
 
 // describeWitness replaces the report on an unknown node, and returns true, if that node is a witness.
-func describeWitness(ctx context.Context, client *ctl.Client, r *why.Report) bool {
+func describeWitness(ctx context.Context, client *ctl.Client, r *health.Report) bool {
 	election, _ := client.Masters(ctx, failover.Request{Op: failover.OpStatus}) // without an answer, the node stays unknown
 	if election.Replica == nil {
 		return false
@@ -114,26 +114,26 @@ func describeWitness(ctx context.Context, client *ctl.Client, r *why.Report) boo
 	if !m.Witness {
 		return false
 	}
-	*r = why.Report{
+	*r = health.Report{
 		Node:     m.Name,
 		ToldBy:   election.Node,
-		State:    why.Well,
+		State:    health.Well,
 		Summary:  m.Name + " is a witness, and answers.",
-		Findings: []why.Finding{},
+		Findings: []health.Finding{},
 	}
 	if !m.Reachable {
-		r.State = why.Gone
+		r.State = health.Gone
 		r.Summary = m.Name + " is a witness, but doesn't answer; run 'testudo doctor' there."
 	} else if m.Trouble() != "" {
-		r.State = why.Behind
-		r.Findings = []why.Finding{why.MemberTrouble(m)}
+		r.State = health.Behind
+		r.Findings = []health.Finding{health.MemberTrouble(m)}
 	}
 	return true
 }
 
 // addStoredFindings adds to r what the file state database records about r.Node.
 // That database is on disk, so it is available even if the node isn't running.
-func addStoredFindings(ctx context.Context, client *ctl.Client, r *why.Report) error {
+func addStoredFindings(ctx context.Context, client *ctl.Client, r *health.Report) error {
 	files, err := client.Files(ctx, remotectl.FileQuery{Summary: true})
 	if errors.Is(err, fs.ErrNotExist) || err != nil && client.IsRemote() {
 		return nil // the node has never run, or the report says why the master can't be asked
@@ -148,8 +148,8 @@ func addStoredFindings(ctx context.Context, client *ctl.Client, r *why.Report) e
 			}
 			continue
 		}
-		f := why.Finding{
-			Severity: why.Note, Since: command.OptionalTime(n.ConnectedSince),
+		f := health.Finding{
+			Severity: health.Note, Since: command.OptionalTime(n.ConnectedSince),
 			Text: fmt.Sprintf("According to this node's records, %s was last connected as a %s of version %s at %s.",
 				n.Node, n.Role, n.Version, cmp.Or(n.Address, "this machine")),
 		}

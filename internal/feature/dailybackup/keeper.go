@@ -15,10 +15,10 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/objectstore"
-	"testudo/internal/platform/pace"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -39,7 +39,7 @@ const (
 type Job struct {
 	Settings config.DailyBackup
 	Store    objectstore.Store // at Settings.Store
-	Pacer    *pace.Pacer
+	Pacer    *throttle.Pacer
 }
 
 // Config holds the arguments of New.
@@ -47,7 +47,7 @@ type Config struct {
 	Home     confine.Dir
 	Settings config.DailyBackup
 	Save     func(context.Context, Job) (Saved, error)
-	Pacer    *pace.Pacer // may be nil
+	Pacer    *throttle.Pacer // may be nil
 	Log      *slog.Logger
 }
 
@@ -55,7 +55,7 @@ type Config struct {
 type Keeper struct {
 	home    confine.Dir
 	save    func(context.Context, Job) (Saved, error)
-	pacer   *pace.Pacer
+	pacer   *throttle.Pacer
 	target  target // belongs to the running role
 	log     *slog.Logger
 	wake    chan struct{}
@@ -197,7 +197,7 @@ func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) e
 func (k *Keeper) remember(r record) {
 	k.update(func() { k.record = r })
 	k.trouble.Recovered(k.log, "The daily backup works again.")
-	k.log.Info(fmt.Sprintf("Wrote and verified the daily backup %s (%s).", r.Last.URL, screen.Size(r.Last.Bytes)))
+	k.log.Info(fmt.Sprintf("Wrote and verified the daily backup %s (%s).", r.Last.URL, terminal.Size(r.Last.Bytes)))
 	if r.Last.IsLocal {
 		k.log.Warn(localWarning)
 	}

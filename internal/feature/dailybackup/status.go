@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/objectstore"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
 )
 
 // condFailing means that the daily backup fails, or its store fails the master's probe
@@ -49,11 +49,11 @@ func conditions(last Saved, err error) (list status.Conditions) {
 		if last.URL != "" {
 			before = "this node's last one is from " + last.Made.Local().Format(timeForm)
 		}
-		detail := fmt.Sprintf("The daily backup fails, and %s: %s.", before, screen.Printable(err.Error()))
+		detail := fmt.Sprintf("The daily backup fails, and %s: %s.", before, terminal.Printable(err.Error()))
 		list = append(list, condFailing.With(detail, remedyFor(err)))
 	}
 	if lacked := slices.Concat(last.Unreadable, last.Links); len(lacked) > 0 {
-		names := screen.Printable(strings.Join(lacked, ", "))
+		names := terminal.Printable(strings.Join(lacked, ", "))
 		list = append(list, condIncomplete.With(
 			fmt.Sprintf("The last daily backup lacks unreadable files or linked directories, such as %.300s.", names),
 			"Let the node's group read the files and replace the links with directories, or move them out of the home. "+
@@ -100,15 +100,15 @@ func (s *Status) Measure(m status.Samples) {
 	m.Counters("daily_backup_failures_total", "Failed attempts at the daily backup, by cause.", "cause", s.Failures)
 }
 
-// Explain implements why.Explainer.
-func (s *Status) Explain() why.Finding {
+// Explain implements health.Explainer.
+func (s *Status) Explain() health.Finding {
 	text := "This master hasn't made a daily backup yet; its time is " + s.Time + "."
 	if s.Last.URL != "" {
 		text = fmt.Sprintf("The last daily backup is from %s, and has %s.",
-			s.Last.Made.Local().Format(timeForm), screen.Size(s.Last.Bytes))
+			s.Last.Made.Local().Format(timeForm), terminal.Size(s.Last.Bytes))
 	}
 	if s.Last.IsLocal {
 		text += " " + localWarning
 	}
-	return why.Finding{Severity: why.Note, Text: text}
+	return health.Finding{Severity: health.Note, Text: text}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/owned"
 )
@@ -25,7 +25,7 @@ const (
 
 // Import compiles files in this process, and installs the result on a node. So the node needs neither
 // access to the files nor the memory. scratch is an empty directory. Import returns the compiled files;
-// a bad one fails with fault.FeedRefused.
+// a bad one fails with errcode.FeedRefused.
 func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Input, force bool) ([]feed.Info, error) {
 	installed, err := node(ctx, Request{Op: OpBegin})
 	if err != nil {
@@ -51,7 +51,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous, Rest: node.pauseIfBusy})
 	_, isFileError := errors.AsType[*fs.PathError](err)
 	if err != nil && !isFileError && ctx.Err() == nil {
-		err = fault.Wrap(fault.FeedRefused, err.Error(), err)
+		err = errcode.Wrap(errcode.FeedRefused, err.Error(), err)
 	}
 	if err != nil {
 		return nil, err

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -44,7 +44,7 @@ func (s *Store) sync(name string) error {
 }
 
 // accept installs newly compiled files as new editions, and deletes their directory. If one is older or
-// has shrunk, it installs none, and fails with fault.FeedRefused. But an ended or unused release that has
+// has shrunk, it installs none, and fails with errcode.FeedRefused. But an ended or unused release that has
 // shrunk only keeps its file, because publishers empty a release after its end.
 func (s *Store) accept(dir string, names, unused []feed.Name, source string, force bool) error {
 	defer s.discard(dir)
@@ -64,7 +64,7 @@ func (s *Store) accept(dir string, names, unused []feed.Name, source string, for
 		case errors.Is(err, feed.ErrShrunk) && mayShrink, installed.Digest == info.Digest:
 			continue
 		case err != nil:
-			return fault.Wrap(fault.FeedRefused, err.Error()+"; --force takes it anyway", err)
+			return errcode.Wrap(errcode.FeedRefused, err.Error()+"; --force takes it anyway", err)
 		}
 		next[info.Name] = successor(s.record.Editions[info.Name], info, source, force)
 	}

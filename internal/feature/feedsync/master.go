@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -46,7 +46,7 @@ type Master struct {
 	store    *Store
 	name     string
 	expected func() []string
-	peers    rollcall.Peers[peer]
+	peers    fanout.Peers[peer]
 	taking   sync.Mutex // held while the master fetches files, so that it takes each from one worker
 }
 
@@ -68,11 +68,11 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Offer(feature)
 	answer := func(ctx context.Context, r Request) (Answer, error) {
 		if s.PeerIsRestricted() && r.Op != OpList {
-			return Answer{}, fault.RunOnMasterOrLogIn(m.name)
+			return Answer{}, errcode.RunOnMasterOrLogIn(m.name)
 		}
 		return m.Handle(ctx, r)
 	}
-	rollcall.HandleSlow(mux, Command.Name, maxMessage, operator.Handle(Command, answer))
+	fanout.HandleSlow(mux, Command.Name, maxMessage, operator.Handle(Command, answer))
 
 	return func(ctx context.Context) {
 		p := &peer{s, make(chan chan<- error)}
@@ -91,7 +91,7 @@ func (p *peer) isIntroducing() bool {
 }
 
 func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
-	return operator.Call(ctx, rollcall.Sender(p.session, nodeCommand.Name, maxMessage), nodeCommand, r)
+	return operator.Call(ctx, fanout.Sender(p.session, nodeCommand.Name, maxMessage), nodeCommand, r)
 }
 
 // serve runs a round with a worker after each change, and at intervals while scanning is on.

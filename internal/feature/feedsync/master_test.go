@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
@@ -32,7 +32,7 @@ func TestImport_KeepsTheLastGoodFeed(t *testing.T) {
 	check.Must(t, w.importFile(good, false), os.Truncate(cut, 500))
 	before := [2]any{m.scanning.State().Matcher, w.scanning.State().Matcher}
 	for _, bad := range []string{cut, debian(t, 3, 1), debian(t, 11, 3)} {
-		if err := w.importFile(bad, false); !fault.Has(err, fault.FeedRefused) {
+		if err := w.importFile(bad, false); !errcode.Has(err, errcode.FeedRefused) {
 			t.Errorf("got %v", err)
 		}
 	}
@@ -63,7 +63,7 @@ func TestImport_KeepsAnEmptiedReleaseAfterItsEnd(t *testing.T) {
 		later = append(later, feedtest.Advisory{Package: "curl", CVE: fmt.Sprint("CVE-2024-", 1000+i)})
 	}
 	check.Must(t, m.importFile(feedtest.OSV(t, all...), false))
-	if err := m.importFile(feedtest.OSV(t, all[0]), false); !fault.Has(err, fault.FeedRefused) {
+	if err := m.importFile(feedtest.OSV(t, all[0]), false); !errcode.Has(err, errcode.FeedRefused) {
 		t.Errorf("a feed without any good release gives %v", err)
 	}
 	check.Must(t, m.importFile(feedtest.OSV(t, later...), false))

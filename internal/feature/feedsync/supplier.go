@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/download"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 )
 
 // The pause after a failed download doubles from firstRetry to lastRetry.
@@ -26,7 +26,7 @@ type Supplier struct {
 	Store     *Store
 	Systems   func(context.Context) ([]System, error) // the systems of the agents; it must be cheap
 	Transport http.RoundTripper                       // may be nil
-	Pacer     *pace.Pacer                             // paces the compiler
+	Pacer     *throttle.Pacer                         // paces the compiler
 	Health    *status.Board                           // a scope of its own
 
 	maxSilence time.Duration // of a server; zero means defaultSilence

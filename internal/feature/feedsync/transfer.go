@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/reserve"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -149,8 +149,8 @@ func (s *Store) entries(dir string) (infos []fs.FileInfo) {
 
 // checkRoom keeps feeds out of the node's reserve of disk space.
 func (s *Store) checkRoom(size int64) error {
-	if space := reserve.At(s.path(layout.DatabaseDir)); space.Total > 0 && space.Room() < size {
-		return fmt.Errorf("write to %s: %w", layout.FeedsWorkDir, reserve.ErrReached)
+	if space := diskreserve.At(s.path(layout.DatabaseDir)); space.Total > 0 && space.Room() < size {
+		return fmt.Errorf("write to %s: %w", layout.FeedsWorkDir, diskreserve.ErrReached)
 	}
 	return nil
 }

@@ -3,7 +3,7 @@ package feedsync
 import (
 	"context"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 )
@@ -12,7 +12,7 @@ import (
 type Worker struct {
 	supplier *Supplier
 	store    *Store
-	link     rollcall.Worker
+	link     fanout.Worker
 }
 
 // NewWorker makes a node follow its master's choice. The caller runs the Supplier.
@@ -24,7 +24,7 @@ func NewWorker(s *Supplier) *Worker {
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	rollcall.HandleSlow(mux, nodeCommand.Name, maxMessage, operator.Handle(nodeCommand, w.answerMaster))
+	fanout.HandleSlow(mux, nodeCommand.Name, maxMessage, operator.Handle(nodeCommand, w.answerMaster))
 	return func(ctx context.Context) {
 		if !s.PeerHas(feature) {
 			w.store.follow(unsupplied)
@@ -60,7 +60,7 @@ func (w *Worker) Handle(ctx context.Context, r Request) (Answer, error) {
 		note = "These are this worker's own copies, because it isn't connected to a master."
 	default:
 		relay := func(ctx context.Context, payload []byte) ([]byte, error) {
-			return w.link.Relay(ctx, rollcall.Protocol{Feature: feature, Command: Command.Name}, payload)
+			return w.link.Relay(ctx, fanout.Protocol{Feature: feature, Command: Command.Name}, payload)
 		}
 		return operator.Call(ctx, relay, Command, r)
 	}

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/feedtest"
 	"testudo/internal/testkit/pairtest"
@@ -48,7 +48,7 @@ func (n *testNode) restart(role config.Role) {
 	check.Must(n, home.MkdirAll(layout.DatabaseDir, 0o750))
 	n.cfg.Cluster.Role, n.scanning = role, new(finding.Current)
 	supplier := &Supplier{
-		Store: Open(home, n.cfg, n.scanning, nil), Health: status.NewBoard(), Pacer: new(pace.Pacer),
+		Store: Open(home, n.cfg, n.scanning, nil), Health: status.NewBoard(), Pacer: new(throttle.Pacer),
 		Systems: func(context.Context) ([]System, error) { return *n.systems.Load(), nil },
 	}
 	n.Supplier = supplier

@@ -15,13 +15,13 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/analysis/service"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
 )
 
-// Checker implements [integrity.Checker] for one node.
+// Checker implements [filesync.Checker] for one node.
 type Checker struct {
 	cfg           *config.Config
 	foreignMerger bool
@@ -42,7 +42,7 @@ func New(cfg *config.Config, foreignMerger bool) *Checker {
 	return &Checker{cfg: cfg, foreignMerger: foreignMerger, settings: service.RulesetSettings(&cfg.Analysis)}
 }
 
-// Select implements integrity.Checker. It rereads the <ruleset> section whenever
+// Select implements filesync.Checker. It rereads the <ruleset> section whenever
 // ossec.conf has changed.
 func (c *Checker) Select() func(path string) bool {
 	if conf := ruleset.NewFileStamp(c.cfg.ConfFile); !conf.Equal(c.conf) {
@@ -70,7 +70,7 @@ func (c *Checker) isForeignMerged(file string) bool {
 	return c.foreignMerger && path.Base(file) == layout.MergedName
 }
 
-// CheckSize implements integrity.Checker. Select must be called first.
+// CheckSize implements filesync.Checker. Select must be called first.
 func (c *Checker) CheckSize(file string, size int64) error {
 	if file == accepted.Path {
 		return accepted.CheckSize(size)
@@ -94,9 +94,9 @@ func (c *Checker) CheckSize(file string, size int64) error {
 	return lineError(1, err.Error())
 }
 
-// Check implements integrity.Checker. Select must be called first.
-func (c *Checker) Check(ctx context.Context, changes []*integrity.Change) {
-	var ofRuleset []*integrity.Change
+// Check implements filesync.Checker. Select must be called first.
+func (c *Checker) Check(ctx context.Context, changes []*filesync.Change) {
+	var ofRuleset []*filesync.Change
 	for _, change := range changes {
 		switch {
 		case change.Err != nil: // the rules must compile with the previous version of an oversized file

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/vulnerability/accepted"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/config"
 )
 
@@ -50,15 +50,15 @@ func newChecker(t testing.TB) *Checker {
 	return New(cfg, true)
 }
 
-func changeOf(path, content, previous string) *integrity.Change {
-	return &integrity.Change{Path: path, Content: []byte(content), Previous: func() ([]byte, bool) { return []byte(previous), previous != "" }}
+func changeOf(path, content, previous string) *filesync.Change {
+	return &filesync.Change{Path: path, Content: []byte(content), Previous: func() ([]byte, bool) { return []byte(previous), previous != "" }}
 }
 
 // verdicts writes the changed files, checks them and returns each error as text, or
 // "ok".
-func verdicts(t *testing.T, c *Checker, changes ...*integrity.Change) (texts []string) {
+func verdicts(t *testing.T, c *Checker, changes ...*filesync.Change) (texts []string) {
 	t.Helper()
-	var selected []*integrity.Change
+	var selected []*filesync.Change
 	for _, change := range changes {
 		put(t, c.cfg.Home, change.Path, string(change.Content))
 		if c.Select()(change.Path) {

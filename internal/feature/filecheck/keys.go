@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/textfile"
 )
@@ -16,7 +16,7 @@ import (
 // them. It also tolerates defects that were already in the version last sent to the
 // workers. Otherwise the operator would have to approve the same defects again after
 // every enrolment.
-func checkKeys(change *integrity.Change) error {
+func checkKeys(change *filesync.Change) error {
 	text := string(change.Content)
 	if err := agent.CheckKeysEncoding(text); err != nil {
 		return err

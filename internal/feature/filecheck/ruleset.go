@@ -13,7 +13,7 @@ import (
 	"testudo/internal/analysis/rules/list"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/textfile"
@@ -51,7 +51,7 @@ func checkList(content []byte) error {
 
 // checkSyntax checks the XML of a decoder or rule file. If the analysis service is
 // external, it applies Wazuh's syntax, which is stricter than ours.
-func (c *Checker) checkSyntax(change *integrity.Change) error {
+func (c *Checker) checkSyntax(change *filesync.Change) error {
 	_, problem := rulexml.ParseStrict(change.Content)
 	if problem == nil {
 		return nil
@@ -88,12 +88,12 @@ type compilation struct {
 
 // checkRuleset sets Err in each change that would keep the workers' ruleset from
 // loading.
-func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change) {
-	if !slices.ContainsFunc(changes, func(change *integrity.Change) bool { return change.Err == nil }) {
+func (c *Checker) checkRuleset(ctx context.Context, changes []*filesync.Change) {
+	if !slices.ContainsFunc(changes, func(change *filesync.Change) bool { return change.Err == nil }) {
 		return
 	}
 	now := compilation{ruleset.NewStamp(c.cfg.Home, c.settings), map[string]manifest.Digest{}, map[string]error{}}
-	byPath := map[string]*integrity.Change{}
+	byPath := map[string]*filesync.Change{}
 	for _, change := range changes {
 		byPath[change.Path], now.changes[change.Path] = change, manifest.DigestOf(change.Content)
 	}
@@ -121,7 +121,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*integrity.Change)
 // blameNext compiles the ruleset as the workers would receive it. If there is an error
 // in one of the changed files, it marks that file as broken and returns true. It
 // ignores errors in unchanged files, which say nothing about the changes.
-func (c *Checker) blameNext(source ruleset.Source, changes map[string]*integrity.Change) bool {
+func (c *Checker) blameNext(source ruleset.Source, changes map[string]*filesync.Change) bool {
 	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
 		*files = c.asSent(*files, changes)
 	}
@@ -154,7 +154,7 @@ func errorOf(p *ruleset.Problem, all []*ruleset.Problem) error {
 
 // asSent returns files with the content that the workers would have: the new content
 // for a valid change, and the previous content for a broken one.
-func (c *Checker) asSent(files []ruleset.File, changes map[string]*integrity.Change) (sent []ruleset.File) {
+func (c *Checker) asSent(files []ruleset.File, changes map[string]*filesync.Change) (sent []ruleset.File) {
 	for _, f := range files {
 		exists := true
 		switch change := changes[ruleset.HomePath(c.cfg.Home, f.Name)]; {

@@ -19,7 +19,7 @@ import (
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -95,7 +95,7 @@ func connect(ctx context.Context, cfg *Config) (*client, error) {
 	s := cfg.Settings
 	secure, err := loadTLS(cfg.Home, s)
 	if err != nil {
-		return nil, problem{fault.ProxyConfig, err, "correct the file, or <haproxy_helper> in etc/ossec.conf and restart the node"}
+		return nil, problem{errcode.ProxyConfig, err, "correct the file, or <haproxy_helper> in etc/ossec.conf and restart the node"}
 	}
 	c := &client{settings: s, base: apiURL(s), http: http.Client{
 		Transport: &http.Transport{DialContext: cfg.Dial, TLSClientConfig: secure, MaxResponseHeaderBytes: 64 << 10},
@@ -111,7 +111,7 @@ func connect(ctx context.Context, cfg *Config) (*client, error) {
 	}
 	c.http.CloseIdleConnections()
 	if c.major > 3 {
-		err = problem{fault.ProxySpecification, errors.New("it has neither /v2 nor /v3"), checkAddress}
+		err = problem{errcode.ProxySpecification, errors.New("it has neither /v2 nor /v3"), checkAddress}
 	}
 	return nil, err
 }
@@ -123,20 +123,20 @@ func apiURL(s *config.HAProxy) string {
 // call sends one request. body and answer may be nil.
 func (c *client) call(ctx context.Context, method, path string, body, answer any) error {
 	name, _, _ := strings.Cut(method+" "+path, "?")
-	fail := func(code fault.Code, err error, remedy string) error {
+	fail := func(code errcode.Code, err error, remedy string) error {
 		return problem{code, fmt.Errorf("%s: %w", name, err), remedy}
 	}
 	text, isText := answer.(*plainText)
 	code, data, err := c.send(ctx, method, path, body)
 	switch {
 	case err != nil:
-		return fail(fault.ProxyUnreachable, err, checkAddress)
+		return fail(errcode.ProxyUnreachable, err, checkAddress)
 	case code == http.StatusUnauthorized:
-		return fail(fault.ProxyCredentials, &statusError{code, http.StatusText(code)}, "correct <haproxy_user> and <haproxy_password>, and restart the node")
+		return fail(errcode.ProxyCredentials, &statusError{code, http.StatusText(code)}, "correct <haproxy_user> and <haproxy_password>, and restart the node")
 	case code/100 != 2:
 		var refusal struct{ Message string }
 		_ = json.Unmarshal(data, &refusal) // on error, the status code alone is enough
-		return fail(fault.ProxyRefused, &statusError{code, refusal.Message}, checkProxy)
+		return fail(errcode.ProxyRefused, &statusError{code, refusal.Message}, checkProxy)
 	case len(data) > maxAnswer:
 		err = fmt.Errorf("more than %d bytes", maxAnswer)
 	case isText:
@@ -145,7 +145,7 @@ func (c *client) call(ctx context.Context, method, path string, body, answer any
 		err = json.Unmarshal(data, answer)
 	}
 	if err != nil {
-		return fail(fault.ProxyResponse, err, checkAddress)
+		return fail(errcode.ProxyResponse, err, checkAddress)
 	}
 	return nil
 }
@@ -223,7 +223,7 @@ func (c *client) commit(ctx context.Context, edits []edit) (err error) {
 		return err
 	}
 	if transaction.ID == "" {
-		return problem{fault.ProxyResponse, errors.New("a transaction without an id"), checkAddress}
+		return problem{errcode.ProxyResponse, errors.New("a transaction without an id"), checkAddress}
 	}
 	own := "transactions/" + url.PathEscape(transaction.ID)
 	committing := false

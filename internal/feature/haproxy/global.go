@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -38,7 +38,7 @@ func (c *client) setHardStop(ctx context.Context, d time.Duration) error {
 	}
 	changed, ok := withHardStop(text, d)
 	if !ok {
-		return problem{fault.ProxyResponse, errors.New("its configuration has no section global"), checkProxy}
+		return problem{errcode.ProxyResponse, errors.New("its configuration has no section global"), checkProxy}
 	}
 	if err := c.call(ctx, http.MethodPost, fmt.Sprint("configuration/raw?skip_reload=true&version=", c.version), plainText(changed), nil); err != nil {
 		return err

@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -94,7 +94,7 @@ const (
 
 // problem is an error with advice for the operator.
 type problem struct {
-	code   fault.Code // Wazuh's error code; 0 if there is none
+	code   errcode.Code // Wazuh's error code; 0 if there is none
 	err    error
 	remedy string
 }
@@ -105,7 +105,7 @@ func (p problem) Error() string {
 	if p.code == 0 {
 		return p.err.Error()
 	}
-	return fault.New(p.code, p.err.Error()).Error()
+	return errcode.New(p.code, p.err.Error()).Error()
 }
 
 // New returns a helper, which does nothing before Run.

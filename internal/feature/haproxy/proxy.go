@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const (
@@ -113,12 +113,12 @@ func (c *client) readServers(ctx context.Context) ([]Server, error) {
 	}
 	err := c.call(ctx, http.MethodGet, "stats/native?type=server&parent="+url.QueryEscape(c.settings.Backend), nil, into)
 	if statusOf(err) == http.StatusInternalServerError || len(processes) == 0 {
-		return nil, problem{fault.ProxyProcess, errors.New("it has no statistics"), checkProxy}
+		return nil, problem{errcode.ProxyProcess, errors.New("it has no statistics"), checkProxy}
 	} else if err != nil {
 		return nil, err
 	}
 	if max(len(configured), len(processes[0].Stats)) > maxServers {
-		return nil, problem{fault.ProxyResponse, errors.New("the backend has too many servers"), "give the helper a backend of its own in <haproxy_backend>"}
+		return nil, problem{errcode.ProxyResponse, errors.New("the backend has too many servers"), "give the helper a backend of its own in <haproxy_backend>"}
 	}
 	servers := make([]Server, len(configured))
 	for i, own := range configured {

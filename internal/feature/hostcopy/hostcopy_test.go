@@ -15,7 +15,7 @@ import (
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -60,7 +60,7 @@ func newCluster(t *testing.T, h *hostfacts.Host) *cluster {
 	c := &cluster{t: t}
 	c.entry.Store(&hostfacts.Entry{Host: h})
 	c.Master = NewMaster(MasterConfig{
-		Name: "m", Holder: func(agent.ID) uint64 { return c.holder.Load() }, Scanning: &finding.Current{}, Pacer: &pace.Pacer{},
+		Name: "m", Holder: func(agent.ID) uint64 { return c.holder.Load() }, Scanning: &finding.Current{}, Pacer: &throttle.Pacer{},
 		Agents: func(context.Context) ([]agent.ID, []string) { return firstIDs(1), []string{"w"} },
 	})
 	_, _, c.disconnect = pairtest.Connect(t, "w", false, pairtest.Of(c.Offer), pairtest.Of(Worker{Own: c.source}.Offer))

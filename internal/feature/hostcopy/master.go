@@ -9,12 +9,12 @@ import (
 
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/vulnerability/finding"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -42,7 +42,7 @@ type MasterConfig struct {
 	// Holder returns a number that changes when an agent is removed, or its id goes to another. It must be fast.
 	Holder   func(agent.ID) uint64
 	Scanning *finding.Current
-	Pacer    *pace.Pacer
+	Pacer    *throttle.Pacer
 	Log      *slog.Logger
 }
 
@@ -51,7 +51,7 @@ type Master struct {
 	c        MasterConfig
 	copies   *copies
 	pool     hostfacts.Pool
-	workers  rollcall.Peers[link]
+	workers  fanout.Peers[link]
 	failures logging.Recurring
 }
 

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/feature/history"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -35,7 +35,7 @@ var condHeld = status.Declaration{
 // Mirror keeps the master's files equal to the mounted ones.
 type Mirror struct {
 	Dirs    Dirs
-	History *history.History
+	History *confighistory.History
 	// Taken is the table ledger.Mounted. It lists the synchronised files that came from a mount,
 	// so that any later master deletes them once they are gone there.
 	Taken  *ledger.Store
@@ -87,8 +87,8 @@ func (m *Mirror) Run(ctx context.Context) error {
 // warnOfOwnValues names the mounted settings that each node keeps for itself.
 func (m *Mirror) warnOfOwnValues(files Files) {
 	shared, _ := files.Settings() // takeOver reports the error
-	for _, file := range splice.Files() {
-		if own := splice.ValuesOf(file, files[file]).Differences(splice.ValuesOf(file, shared[file])); len(own) > 0 && shared != nil {
+	for _, file := range localsettings.Files() {
+		if own := localsettings.ValuesOf(file, files[file]).Differences(localsettings.ValuesOf(file, shared[file])); len(own) > 0 && shared != nil {
 			m.Log.Warn("These mounted settings have no effect, because each node has its own: " + logging.Printable(strings.Join(own, ", ")) + ".")
 		}
 	}
@@ -100,7 +100,7 @@ func (m *Mirror) takeOver(ctx context.Context, files Files) error {
 	filesErr := m.takeOverSynchronised(ctx, files)
 	set, err := files.Settings()
 	if err == nil {
-		err = m.History.Mirror(ctx, history.SettingsSource, history.Edits(set))
+		err = m.History.Mirror(ctx, confighistory.SettingsSource, confighistory.Edits(set))
 	}
 	if filesErr != nil && err != nil {
 		return fmt.Errorf("%w; %w", filesErr, err)
@@ -109,7 +109,7 @@ func (m *Mirror) takeOver(ctx context.Context, files Files) error {
 }
 
 func (m *Mirror) takeOverSynchronised(ctx context.Context, files Files) error {
-	taken, wanted, changes := m.Taken.All(), history.Edits{}, map[string][]byte{}
+	taken, wanted, changes := m.Taken.All(), confighistory.Edits{}, map[string][]byte{}
 	for file := range taken {
 		if files[file] == nil {
 			wanted[file], changes[file] = nil, nil
@@ -125,8 +125,8 @@ func (m *Mirror) takeOverSynchronised(ctx context.Context, files Files) error {
 		}
 	}
 	// Record afterwards, or withdrawing a refused file would delete the cluster's file of that name.
-	err := m.History.Mirror(ctx, history.FilesSource, wanted)
-	if err != nil && !errors.Is(err, history.ErrNoEffect) || len(changes) == 0 {
+	err := m.History.Mirror(ctx, confighistory.FilesSource, wanted)
+	if err != nil && !errors.Is(err, confighistory.ErrNoEffect) || len(changes) == 0 {
 		return err
 	}
 	return cmp.Or(m.Taken.Commit(ctx, changes), err)

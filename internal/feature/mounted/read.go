@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/textfile"
 )
 
@@ -95,7 +95,7 @@ func (d Dirs) Read() (Files, error) {
 // IsCredential reports whether the mounted settings name the home's copy of a mounted file.
 func (f Files) IsCredential(name string) bool {
 	namesIt := func(file string) bool { return bytes.Contains(f[file], []byte(homePath(name))) }
-	return slices.ContainsFunc(splice.Files(), namesIt)
+	return slices.ContainsFunc(localsettings.Files(), namesIt)
 }
 
 type reader struct {
@@ -155,7 +155,7 @@ func isSynchronised(file string) bool {
 // Settings returns the files of settings and credentials, without a node's own values. It refuses
 // an ossec.conf that would let agents enrol without the mounted password.
 func (f Files) Settings() (settings.Set, error) {
-	if conf := splice.ValuesOf(config.ConfPath, f[config.ConfPath]); f[config.ConfPath] != nil && conf != nil && f[layout.EnrolPassword] != nil &&
+	if conf := localsettings.ValuesOf(config.ConfPath, f[config.ConfPath]); f[config.ConfPath] != nil && conf != nil && f[layout.EnrolPassword] != nil &&
 		!slices.Equal(slices.Compact(conf["auth.use_password"]), []string{"yes"}) {
 		return nil, errors.New("ossec.conf would turn the enrolment password off; set <use_password> to yes in its section <auth>, or don't mount authd.pass")
 	}

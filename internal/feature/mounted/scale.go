@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -51,7 +51,7 @@ func (s podSet) hasRemoved(worker member.Departure) bool {
 type Scale struct {
 	Dirs   Dirs
 	Absent func() []member.Departure
-	Forget func(ctx context.Context, node string) (why.ForgetResult, error)
+	Forget func(ctx context.Context, node string) (health.ForgetResult, error)
 	Log    *slog.Logger
 }
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/platform/sorted"
 )
 
@@ -75,7 +75,7 @@ func readTable(ctx context.Context, ask asker) (answer, error) {
 		table.Rows = append(table.Rows, page.Rows...)
 	}
 	if len(table.Rows) > source.MaxSources {
-		return answer{}, rollcall.ErrTooLong
+		return answer{}, fanout.ErrTooLong
 	}
 	return table, nil
 }

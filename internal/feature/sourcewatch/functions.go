@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 var (
@@ -84,8 +84,8 @@ func (m *Master) acceptSource(ctx context.Context, c *dapi.Call, a Acceptance) (
 	out := &result.Affected{AllMsg: "The sources were changed", NoneMsg: "No source was changed"}
 	items, err := m.accept(ctx, a, v)
 	switch {
-	case fault.Has(err, fault.UnknownSource):
-		out.Fail(fault.From(err), result.TextID(a.Source))
+	case errcode.Has(err, errcode.UnknownSource):
+		out.Fail(errcode.From(err), result.TextID(a.Source))
 	case err != nil:
 		return nil, err
 	}

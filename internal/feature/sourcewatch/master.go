@@ -14,12 +14,12 @@ import (
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -70,7 +70,7 @@ type Master struct {
 	Health   *status.Board
 	Log      *slog.Logger
 
-	calls    rollcall.Master
+	calls    fanout.Master
 	failures logging.Recurring
 	asking   sync.Mutex // one user's question at a time, because each holds the tables of all nodes
 
@@ -99,7 +99,7 @@ func (m *Master) census(ctx context.Context) *census {
 
 // askWorker returns the asker for a worker. s is nil if the worker isn't connected.
 func askWorker(s *session.Session) asker {
-	send := rollcall.Sender(s, nodeCommand.Name, maxAnswerBytes)
+	send := fanout.Sender(s, nodeCommand.Name, maxAnswerBytes)
 	return func(ctx context.Context, q question) (answer, error) {
 		switch {
 		case s == nil:
@@ -237,7 +237,7 @@ func (m *Master) list(ctx context.Context, q Query, v viewer) source.List {
 	return c.list(ctx, items, q, v, gaps)
 }
 
-// accept changes the sources that a names, and returns them. It fails with fault.UnknownSource.
+// accept changes the sources that a names, and returns them. It fails with errcode.UnknownSource.
 func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.Item, error) {
 	c := m.census(ctx)
 	m.lock(ctx, c)
@@ -262,7 +262,7 @@ func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.I
 		changed[id] = &next
 	}
 	if len(changed) == 0 {
-		return nil, fault.New(fault.UnknownSource, nil)
+		return nil, errcode.New(errcode.UnknownSource, nil)
 	}
 
 	if err := m.save(ctx, changed); err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -23,7 +23,7 @@ var Command = operator.Command[Request, source.List]{
 // nodeCommand asks a worker for a part of its table.
 var nodeCommand = operator.Command[question, answer]{Name: "t_src_own"}
 
-var protocol = rollcall.Protocol{Feature: "sources", Command: Command.Name, NodeCommand: nodeCommand.Name}
+var protocol = fanout.Protocol{Feature: "sources", Command: Command.Name, NodeCommand: nodeCommand.Name}
 
 // Query selects a page of sources.
 type Query struct {

@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 )
@@ -16,13 +16,13 @@ const maxQuestions = 8
 // Worker is a worker's end of the exchange.
 type Worker struct {
 	Node
-	calls rollcall.Worker
+	calls fanout.Worker
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
-	handle := session.InBackground(maxQuestions, rollcall.MaxRequest, operator.Handle(nodeCommand, w.answer))
+	handle := session.InBackground(maxQuestions, fanout.MaxRequest, operator.Handle(nodeCommand, w.answer))
 	mux.HandleLate(nodeCommand.Name, quietIfExternal(handle))
 	return w.calls.Track(s)
 }

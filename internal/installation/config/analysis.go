@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Analysis holds the settings of event analysis, from ossec.conf and the internal
@@ -37,7 +37,7 @@ type Analysis struct {
 	Reported  ReportedSettings `setting:"/global"`
 	Options   AnalysisOptions
 
-	Release *release.Current `setting:"-"` // see Config.HomeRelease; nil means 4.7.5
+	Release *wazuhversion.Current `setting:"-"` // see Config.HomeRelease; nil means 4.7.5
 }
 
 // EPSLimit is the events-per-second limit, from <limits><eps>. It allows at most

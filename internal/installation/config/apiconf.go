@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Paths of the HTTP API's settings and TLS files, relative to the installation
@@ -198,7 +198,7 @@ func (l *APIConfLog) MaxBytes() int64 {
 
 // Shown returns the settings in the form in which Wazuh's API of release r reports them,
 // ready for encoding/json.
-func (c *APIConf) Shown(r release.Release) any {
+func (c *APIConf) Shown(r wazuhversion.Release) any {
 	type upload struct {
 		APIConfUpload
 		Indexer      APIConfAllow `json:"indexer"`

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestReadAPIConf(t *testing.T) {
@@ -167,13 +167,13 @@ func TestAPIConf_Shown(t *testing.T) {
 		t.Fatal(err)
 	}
 	newestOnly := []string{`"host":["a","b"]`, `"authentication_pool_size":5`, `"ssl_protocol":"auto"`, `"indexer":{"allow":false}`, `"minimum_quota":240`}
-	for _, of := range []release.Release{release.Baseline, release.Newest} {
+	for _, of := range []wazuhversion.Release{wazuhversion.Baseline, wazuhversion.Newest} {
 		text, err := json.Marshal(c.Shown(of))
-		if err != nil || strings.Contains(string(text), `"cache"`) != (of == release.Baseline) {
+		if err != nil || strings.Contains(string(text), `"cache"`) != (of == wazuhversion.Baseline) {
 			t.Errorf("%v: %s, %v", of, text, err)
 		}
 		for _, member := range newestOnly {
-			if strings.Contains(string(text), member) != (of == release.Newest) {
+			if strings.Contains(string(text), member) != (of == wazuhversion.Newest) {
 				t.Errorf("%v, %s: %s", of, member, text)
 			}
 		}

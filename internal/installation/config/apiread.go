@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -22,7 +22,7 @@ import (
 // uploads. An error gives the line of the first invalid setting.
 func ReadAPIConf(home string) (APIConf, error) {
 	c := &Config{Home: home, sources: map[string]string{}}
-	c.Installed, _ = release.Installed(home)
+	c.Installed, _ = wazuhversion.Installed(home)
 	c.readOverrides()
 	problems := c.readAPIFile(true)
 	return c.API, firstAPIError(problems)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -31,7 +31,7 @@ func (ch *checker) line(option string) int {
 }
 
 func (ch *checker) refuse(option, format string, args ...any) {
-	ch.add(SeverityError, fault.ClusterConfig, ch.line(option), "cluster."+option, fmt.Sprintf(format, args...))
+	ch.add(SeverityError, errcode.ClusterConfig, ch.line(option), "cluster."+option, fmt.Sprintf(format, args...))
 }
 
 func (ch *checker) warn(option, format string, args ...any) {

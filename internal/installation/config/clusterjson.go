@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -20,7 +20,7 @@ func (r *report) readClusterJSON(c *Config, overlay bool) {
 		return
 	}
 	if err != nil {
-		r.add(SeverityError, fault.ClusterJSON, 0, "", systemText(err, r.file))
+		r.add(SeverityError, errcode.ClusterJSON, 0, "", systemText(err, r.file))
 		return
 	}
 	r.clusterJSON(c, data, overlay)
@@ -61,7 +61,7 @@ func (r *report) compareImportedJSON(home string) {
 }
 
 func (r *report) clusterJSON(c *Config, data []byte, overlay bool) {
-	r.code = fault.ClusterJSON
+	r.code = errcode.ClusterJSON
 	root, err := parseJSON(data)
 	if err != nil {
 		r.malformed(err)
@@ -96,7 +96,7 @@ func sendsGroupFiles(n *node) bool {
 func (c *Config) clusterRelations() (problems []Problem) {
 	com := c.Intervals.Communication
 	if com.MinZipSize > com.MaxZipSize {
-		r, line := c.place(fault.ClusterJSON, minZip, maxZip)
+		r, line := c.place(errcode.ClusterJSON, minZip, maxZip)
 		r.errorf(line, minZip, "%d is more than max_zip_size, %d", com.MinZipSize, com.MaxZipSize)
 		problems = append(problems, r.problems...)
 	}

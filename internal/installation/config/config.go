@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Config is the whole configuration of a node. It does not change after Load; a node that
@@ -21,7 +21,7 @@ type Config struct {
 	// didn't come from Load.
 	ConfFile string
 	// Installed is the release of the Wazuh installation in the home; zero if there is none.
-	Installed release.Release `setting:"the installed release of Wazuh"`
+	Installed wazuhversion.Release `setting:"the installed release of Wazuh"`
 	// HasIdentity is true if the home had layout.Identity when Load ran.
 	HasIdentity bool `setting:"-"`
 	// Cluster is the <cluster> section of ossec.conf.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -163,7 +163,7 @@ func (c *Config) source(path string) string {
 // place returns a new report for the file that sets a setting, and the setting's line
 // number, so that a problem can be reported there. The setting is the first of paths
 // that is set in a file.
-func (c *Config) place(code fault.Code, paths ...string) (*report, int) {
+func (c *Config) place(code errcode.Code, paths ...string) (*report, int) {
 	for _, path := range paths {
 		source, ok := c.sources[path]
 		if colon := strings.LastIndexByte(source, ':'); ok && colon >= 0 {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -131,12 +131,12 @@ func (r *report) readHAProxy(c *Config, cluster *ossecxml.Element, roots []*osse
 		} else if e.Text != "" || len(e.Children) > 0 {
 			c.sources[path] = r.source(e.Line)
 			if want := options[i].set(e); want != "" {
-				r.add(SeverityError, fault.ClusterConfig, e.Line, path, "Invalid value for "+e.Name+". It must be "+want+".")
+				r.add(SeverityError, errcode.ClusterConfig, e.Line, path, "Invalid value for "+e.Name+". It must be "+want+".")
 			}
 		}
 	}
 	if h.Protocol == "https" && h.Certificate == "" {
-		r.add(SeverityError, fault.ProxyConfig, section.Line, HAProxySetting, "HAProxy certificate file required in the haproxy_cert parameter")
+		r.add(SeverityError, errcode.ProxyConfig, section.Line, HAProxySetting, "HAProxy certificate file required in the haproxy_cert parameter")
 	}
 	if h.Enabled() && h.Protocol == "http" && h.Certificate+h.ClientCertificate+h.ClientKey+h.ClientPassword.Reveal() != "" {
 		r.warnf(section.Line, HAProxySetting, "HTTPS related parameters have been set but will be ignored since HTTP is defined as protocol.")

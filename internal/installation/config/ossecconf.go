@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -88,7 +88,7 @@ func (r *report) readCluster(c *Config, from io.Reader) map[string]int {
 // unreadable reports that ossec.conf can't be read. It uses Wazuh's wording, in which
 // error 3006 includes the text of error 1101.
 func (r *report) unreadable(line int, why string) {
-	r.add(SeverityError, fault.ReadConfig, line, "", fault.UnknownComponent.Text()+": "+why)
+	r.add(SeverityError, errcode.ReadConfig, line, "", errcode.UnknownComponent.Text()+": "+why)
 }
 
 // systemText formats a system error as Python does: [Errno 2] No such file or
@@ -147,7 +147,7 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 	name := option.Name
 	if len(option.Children) > 0 || len(option.Attrs) > 0 {
 		if slices.Contains(clusterOptions, name) {
-			cr.add(SeverityError, fault.ClusterConfig, option.Line, "cluster."+name,
+			cr.add(SeverityError, errcode.ClusterConfig, option.Line, "cluster."+name,
 				fmt.Sprintf("Option '%s' must hold a plain text.", name))
 		} else {
 			cr.unknownOption(option, "cluster."+name, clusterOptions)
@@ -202,7 +202,7 @@ func (cr *clusterReader) port() {
 	}
 	for _, r := range text {
 		if r < '0' || r > '9' {
-			cr.add(SeverityError, fault.ClusterConfig, cr.lines["port"], "cluster.port", "Cluster port must be an integer.")
+			cr.add(SeverityError, errcode.ClusterConfig, cr.lines["port"], "cluster.port", "Cluster port must be an integer.")
 			return
 		}
 	}
@@ -219,7 +219,7 @@ func (cr *clusterReader) disabled() {
 	case text == "yes":
 		cr.config.Cluster.Disabled = true
 	default:
-		cr.add(SeverityError, fault.ClusterConfig, cr.lines["disabled"], "cluster.disabled",
+		cr.add(SeverityError, errcode.ClusterConfig, cr.lines["disabled"], "cluster.disabled",
 			fmt.Sprintf("Allowed values for 'disabled' field are 'yes' and 'no'. Found: '%s'", printable(text)))
 	}
 }

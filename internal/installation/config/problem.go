@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Severity says whether a problem prevents a node from starting.
@@ -35,10 +35,10 @@ func (s Severity) String() string {
 type Problem struct {
 	Severity Severity
 	File     string
-	Line     int        `setting:"-"` // line number, starting at 1; 0 if the problem concerns the whole file
-	Path     string     // the setting's path, such as "cluster.port"; may be empty
-	Code     fault.Code // Wazuh's error number: 3004, 3005, 3006, or 0 for none
-	Text     string     // what to log; begins with "Error CODE - " when Code is not 0
+	Line     int          `setting:"-"` // line number, starting at 1; 0 if the problem concerns the whole file
+	Path     string       // the setting's path, such as "cluster.port"; may be empty
+	Code     errcode.Code // Wazuh's error number: 3004, 3005, 3006, or 0 for none
+	Text     string       // what to log; begins with "Error CODE - " when Code is not 0
 }
 
 // String returns "FILE:LINE: SEVERITY: PATH: TEXT". It omits PATH for error 3005, whose
@@ -50,7 +50,7 @@ func (p Problem) String() string {
 		fmt.Fprintf(&b, ":%d", p.Line)
 	}
 	fmt.Fprintf(&b, ": %s: ", p.Severity)
-	if p.Path != "" && p.Code != fault.ClusterJSON {
+	if p.Path != "" && p.Code != errcode.ClusterJSON {
 		b.WriteString(p.Path + ": ")
 	}
 	b.WriteString(p.Reason())
@@ -60,10 +60,10 @@ func (p Problem) String() string {
 // Reason returns Text for people. For an unreadable ossec.conf it omits Wazuh's misleading preamble
 // and the repeated line, which only the API and the log of wazuh-clusterd keep.
 func (p Problem) Reason() string {
-	if p.Code != fault.ReadConfig {
+	if p.Code != errcode.ReadConfig {
 		return p.Text
 	}
-	preamble := fault.New(fault.ReadConfig, fault.UnknownComponent.Text()+": ").Error()
+	preamble := errcode.New(errcode.ReadConfig, errcode.UnknownComponent.Text()+": ").Error()
 	reason := strings.TrimPrefix(p.Text, preamble)
 	return strings.TrimSuffix(reason, fmt.Sprint(": line ", p.Line))
 }
@@ -76,16 +76,16 @@ func HasErrors(problems []Problem) bool {
 // report collects the problems of one file.
 type report struct {
 	file     string
-	code     fault.Code // error number for this file's errors; 0 if none
+	code     errcode.Code // error number for this file's errors; 0 if none
 	problems []Problem
 
 	content []byte // replaces the file if isGiven; see LoadOptions.Files
 	isGiven bool
 }
 
-func (r *report) add(severity Severity, code fault.Code, line int, path, text string) {
+func (r *report) add(severity Severity, code errcode.Code, line int, path, text string) {
 	if code != 0 {
-		text = fault.New(code, text).Error()
+		text = errcode.New(code, text).Error()
 	}
 	r.problems = append(r.problems, Problem{severity, r.file, line, path, code, text})
 }

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lazyregexp"
 )
 
 // Settings holds the contents of etc/testudo.yaml: the settings that Wazuh does not
 // have.
 type Settings struct {
-	Version       string        // release.Auto, or the version that the node presents
+	Version       string        // wazuhversion.Auto, or the version that the node presents
 	Follow        string        // Auto, "true" or "false"; see Config.Follows
 	AutoRebalance bool          // the master brings agents back to a node that has lost them
 	Masters       []MasterEntry // the master-eligible nodes; empty if the master is fixed
@@ -212,7 +212,7 @@ type Limits struct {
 
 func defaultSettings() Settings {
 	return Settings{
-		Version:       release.Auto,
+		Version:       wazuhversion.Auto,
 		Follow:        Auto,
 		AutoRebalance: true,
 		Metrics:       MetricsSettings{Address: "127.0.0.1:9616"},

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -230,7 +230,7 @@ func sourceFields() []field {
 }
 
 func checkVersion(text string) error {
-	if _, err := release.Parse(text); err != nil && text != release.Auto {
+	if _, err := wazuhversion.Parse(text); err != nil && text != wazuhversion.Auto {
 		return fmt.Errorf("%.64q is neither auto nor a version such as 4.7.5", text)
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestInit_OnlyANewMasterPresentsTheNewestRelease(t *testing.T) {
@@ -16,7 +16,7 @@ func TestInit_OnlyANewMasterPresentsTheNewestRelease(t *testing.T) {
 		file, text string
 		want       string
 	}{
-		"new master":       {master, "notes.txt", "", release.Newest.String()},
+		"new master":       {master, "notes.txt", "", wazuhversion.Newest.String()},
 		"worker":           {Spec{Role: "worker", Name: "w", Master: "192.0.2.1", Key: "0123456789abcdef0123456789abcdef"}, "notes.txt", "", "4.7.5"},
 		"pinned, now auto": {Spec{Role: "master", Name: "m", Version: "4.9.2"}, "notes.txt", "", "4.7.5"},
 		"existing home":    {master, config.ConfPath, "<ossec_config/>", "4.7.5"},
@@ -35,7 +35,7 @@ func TestInit_OnlyANewMasterPresentsTheNewestRelease(t *testing.T) {
 			if _, err := Init(dir, tt.spec, true); err != nil {
 				t.Fatal(err)
 			}
-			if got, err := release.Choose(dir, release.Auto); err != nil || got.Presented.String() != tt.want {
+			if got, err := wazuhversion.Choose(dir, wazuhversion.Auto); err != nil || got.Presented.String() != tt.want {
 				t.Errorf("presents %s, want %s: %v", got.Presented, tt.want, err)
 			}
 			for _, list := range RootcheckLists() {

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
 )
@@ -35,7 +35,7 @@ func HandOver(cfg *config.Config) error {
 		}
 	}
 	makeReserve(root)
-	if cfg.Follows() || cfg.Installed == (release.Release{}) { // a node may start to follow while it runs
+	if cfg.Follows() || cfg.Installed == (wazuhversion.Release{}) { // a node may start to follow while it runs
 		openRuleset(cfg.Home, to.GID)
 	}
 	h := handover{root: root, to: to}

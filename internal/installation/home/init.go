@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -57,8 +57,8 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if first := release.First(dir); first != nil && s.Role == string(config.Master) && cmp.Or(s.Version, release.Auto) == release.Auto {
-		files = slices.Insert(files, 0, starterFile{release.FirstPath, 0o640, false, first})
+	if first := wazuhversion.First(dir); first != nil && s.Role == string(config.Master) && cmp.Or(s.Version, wazuhversion.Auto) == wazuhversion.Auto {
+		files = slices.Insert(files, 0, starterFile{wazuhversion.FirstPath, 0o640, false, first})
 	}
 	shipped, err := shippedRuleset()
 	if err != nil {

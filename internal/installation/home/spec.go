@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Spec holds the settings for a new installation. Empty fields get the defaults given
@@ -245,9 +245,9 @@ func (s Spec) conf() ([]byte, error) {
 }
 
 func (s Spec) settings() ([]byte, error) {
-	set := map[string]string{"version": release.Auto, "mail.tls": config.Auto}
-	if s.Version != "" && s.Version != release.Auto {
-		if _, err := release.Parse(s.Version); err != nil {
+	set := map[string]string{"version": wazuhversion.Auto, "mail.tls": config.Auto}
+	if s.Version != "" && s.Version != wazuhversion.Auto {
+		if _, err := wazuhversion.Parse(s.Version); err != nil {
 			return nil, fmt.Errorf("%w: version: %w", ErrSpec, err)
 		}
 		set["version"] = s.Version

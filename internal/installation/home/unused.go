@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -27,7 +27,7 @@ func CheckUnused(dir string) error {
 	}
 	auth := config.Default(dir).Auth
 	known := map[string]bool{
-		auth.Certificate: true, auth.CertificateKey: true, layout.EnrolPassword: true, release.FirstPath: true,
+		auth.Certificate: true, auth.CertificateKey: true, layout.EnrolPassword: true, wazuhversion.FirstPath: true,
 		layout.Overrides: true,
 	}
 	for _, f := range append(files, examples()...) {

@@ -9,7 +9,7 @@ import (
 	"math"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/sums"
+	"testudo/internal/platform/bucketsum"
 )
 
 const (
@@ -27,8 +27,8 @@ type Entry struct {
 	Groups string   // comma-separated, by priority; "" if the agent has no groups or doesn't exist
 }
 
-// Buckets is a set of the buckets of a sums.Table.
-type Buckets [sums.Buckets / 8]byte
+// Buckets is a set of the buckets of a bucketsum.Table.
+type Buckets [bucketsum.Buckets / 8]byte
 
 // BucketsOf returns the set of the given buckets.
 func BucketsOf(list []int) (b Buckets) {
@@ -40,7 +40,7 @@ func BucketsOf(list []int) (b Buckets) {
 
 // Has reports whether the set has the bucket of an agent.
 func (b *Buckets) Has(id agent.ID) bool {
-	n := uint32(id) % sums.Buckets
+	n := uint32(id) % bucketsum.Buckets
 	return b[n/8]&(1<<(n%8)) != 0
 }
 

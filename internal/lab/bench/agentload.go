@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -41,7 +41,7 @@ func (l *latencies) add(d time.Duration) {
 func (l *latencies) figure() Figure { return figure(l.s) }
 
 // keepaliveRate measures keep-alive writes to one database under concurrent reads.
-func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
+func (b *agentBench) keepaliveRate(ctx context.Context, f *localcluster.Fleet) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -87,7 +87,7 @@ func (b *agentBench) keepaliveRate(ctx context.Context, f *fleet.Fleet) error {
 
 // writeKeepalives sends keep-alives on one of the rateWriters connections until ctx
 // ends. If it falls behind schedule, it sends as fast as the node answers.
-func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number int, took *latencies) (count int, err error) {
+func (b *agentBench) writeKeepalives(ctx context.Context, n *localcluster.Node, number int, took *latencies) (count int, err error) {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return 0, err
@@ -114,7 +114,7 @@ func (b *agentBench) writeKeepalives(ctx context.Context, n *fleet.Node, number 
 }
 
 // readAgents queries single agents and pages of agents until ctx ends.
-func (b *agentBench) readAgents(ctx context.Context, n *fleet.Node, number int, took *latencies) error {
+func (b *agentBench) readAgents(ctx context.Context, n *localcluster.Node, number int, took *latencies) error {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
@@ -145,7 +145,7 @@ func (b *agentBench) readAgents(ctx context.Context, n *fleet.Node, number int, 
 }
 
 // queries measures how fast a large database answers lists, counts and filters.
-func (b *agentBench) queries(ctx context.Context, f *fleet.Fleet) (err error) {
+func (b *agentBench) queries(ctx context.Context, f *localcluster.Fleet) (err error) {
 	b.o.Progress(Queries + ": starting the node")
 	began := time.Now()
 	if err := f.Start(ctx, nil); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 // The parts of the Agents benchmark.
@@ -124,7 +124,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		parts   []string
 		workers int
 		agents  int
-		run     func(context.Context, *fleet.Fleet) error
+		run     func(context.Context, *localcluster.Fleet) error
 	}{
 		{[]string{InfoFull, InfoKeepalive}, 1, o.Agents, b.info},
 		{[]string{Groups}, 2, o.Agents, b.groups},
@@ -137,7 +137,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		}
 		name := strings.Join(slices.DeleteFunc(step.parts, func(p string) bool { return !b.wants(p) }), ", ")
 		o.Progress(fmt.Sprintf("%s: making %d agents", name, step.agents))
-		cluster := fleet.Options{Workers: step.workers, Dir: o.Dir, ClusterJSON: agentsClusterJSON, Prepare: seedAgents(ctx, step.agents)}
+		cluster := localcluster.Options{Workers: step.workers, Dir: o.Dir, ClusterJSON: agentsClusterJSON, Prepare: seedAgents(ctx, step.agents)}
 		if err := withFleet(ctx, cluster, step.run); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -152,8 +152,8 @@ func (b *agentBench) wants(part string) bool { return slices.Contains(b.o.Parts,
 const agentsClusterJSON = `{"intervals": {"worker": {"sync_agent_info": 1}, "master": {"sync_agent_groups": 1, "agent_group_start_delay": 1}}}`
 
 // peaksOf returns the peak memory of the master and the highest peak of any worker.
-func peaksOf(f *fleet.Fleet) (master, worker int64, err error) {
-	err = eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
+func peaksOf(f *localcluster.Fleet) (master, worker int64, err error) {
+	err = eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) {
 		if n.Role == "master" {
 			master = u.PeakRSS
 		} else {

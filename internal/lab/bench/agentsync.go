@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -34,7 +34,7 @@ type exchangeSamples struct {
 
 // startAndSync starts the nodes and waits until every worker has sent all its agents to
 // the master once. It returns the nodes' peak memory up to then.
-func (b *agentBench) startAndSync(ctx context.Context, f *fleet.Fleet) (master, worker int64, err error) {
+func (b *agentBench) startAndSync(ctx context.Context, f *localcluster.Fleet) (master, worker int64, err error) {
 	if err := f.Start(ctx, nil); err != nil {
 		return 0, 0, err
 	}
@@ -49,7 +49,7 @@ func (b *agentBench) startAndSync(ctx context.Context, f *fleet.Fleet) (master, 
 
 // info measures the agent-info exchange, in which one worker sends all its agents to
 // the master.
-func (b *agentBench) info(ctx context.Context, f *fleet.Fleet) error {
+func (b *agentBench) info(ctx context.Context, f *localcluster.Fleet) error {
 	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ const unreported = "SELECT count(*) AS n FROM agent WHERE id > 0 AND sync_status
 
 // runInfo updates all agents on the worker with one statement and waits until the
 // master has the changes.
-func (b *agentBench) runInfo(ctx context.Context, f *fleet.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
+func (b *agentBench) runInfo(ctx context.Context, f *localcluster.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
 	worker := f.Workers()[0]
 	change := fmt.Sprintf("last_keepalive = %d, sync_status = 'syncreq'", heard)
 	arrived := fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id > 0 AND last_keepalive = %d", heard)
@@ -97,7 +97,7 @@ func (b *agentBench) runInfo(ctx context.Context, f *fleet.Fleet, part string, h
 		change += fmt.Sprintf(", os_version = '22.04.%d LTS', config_sum = '%s'", run+10, sum)
 		arrived += " AND config_sum = '" + sum + "'"
 	}
-	return b.exchange(f, s, []*fleet.Node{worker}, "[Agent-info sync]", func() error {
+	return b.exchange(f, s, []*localcluster.Node{worker}, "[Agent-info sync]", func() error {
 		return b.sql(ctx, worker, "UPDATE agent SET "+change+" WHERE id > 0")
 	}, func() error {
 		if err := b.awaitLast(ctx, f.Master(), fmt.Sprintf("last_keepalive = %d", heard)); err != nil {
@@ -112,7 +112,7 @@ func (b *agentBench) runInfo(ctx context.Context, f *fleet.Fleet, part string, h
 
 // groups measures the agent-groups exchange, in which the master sends the groups of
 // all agents to two workers.
-func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
+func (b *agentBench) groups(ctx context.Context, f *localcluster.Fleet) error {
 	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (b *agentBench) groups(ctx context.Context, f *fleet.Fleet) error {
 
 // runGroups moves every agent to the next group and waits until the workers have the
 // change.
-func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s *exchangeSamples) error {
+func (b *agentBench) runGroups(ctx context.Context, f *localcluster.Fleet, shift int, s *exchangeSamples) error {
 	master := f.Master()
 	group := fmt.Sprintf("printf('default,bench-%%02d', (id + %d) %% %d)", shift, seedGroups)
 	prepare := []string{
@@ -164,7 +164,7 @@ func (b *agentBench) runGroups(ctx context.Context, f *fleet.Fleet, shift int, s
 // exchange calls change and then measures how long wait takes. It also reads the
 // duration that the nodes in logs recorded themselves, from the log lines that contain
 // tag.
-func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.Node, tag string, change, wait func() error) error {
+func (b *agentBench) exchange(f *localcluster.Fleet, s *exchangeSamples, logs []*localcluster.Node, tag string, change, wait func() error) error {
 	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
 		tail, err := poll.OpenTail(filepath.Join(n.Home, layout.ClusterLog))
@@ -179,7 +179,7 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 	}
 	began := time.Now()
 	before := map[string]time.Duration{}
-	if err := eachUsage(f, func(n *fleet.Node, u fleet.Usage) { before[n.Name] = u.CPU }); err != nil {
+	if err := eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) { before[n.Name] = u.CPU }); err != nil {
 		return err
 	}
 	for _, n := range f.Nodes() {
@@ -192,7 +192,7 @@ func (b *agentBench) exchange(f *fleet.Fleet, s *exchangeSamples, logs []*fleet.
 	}
 	s.wall.Add(time.Since(began))
 	var worst time.Duration
-	err := eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
+	err := eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) {
 		if n.Role == "master" {
 			s.masterCPU.Add(u.CPU - before[n.Name])
 			s.masterPeak = max(s.masterPeak, u.PeakRSS)
@@ -228,7 +228,7 @@ func finishedIn(log *poll.Tail, tag string) (sum time.Duration, err error) {
 	return sum, err
 }
 
-func (s *exchangeSamples) report(f *fleet.Fleet, firstMaster, firstWorker int64) *ExchangeReport {
+func (s *exchangeSamples) report(f *localcluster.Fleet, firstMaster, firstWorker int64) *ExchangeReport {
 	return &ExchangeReport{
 		Workers: len(f.Workers()), Wall: figure(s.wall), Logged: figure(s.logged), MasterCPU: figure(s.masterCPU), WorkerCPU: figure(s.workerCPU),
 		FirstMasterPeak: firstMaster, FirstWorkerPeak: firstWorker, MasterPeak: s.masterPeak, WorkerPeak: s.workerPeak,
@@ -236,7 +236,7 @@ func (s *exchangeSamples) report(f *fleet.Fleet, firstMaster, firstWorker int64)
 }
 
 // command sends one command to a node's database.
-func (b *agentBench) command(ctx context.Context, n *fleet.Node, command string) error {
+func (b *agentBench) command(ctx context.Context, n *localcluster.Node, command string) error {
 	conn, err := wdb.ConnectHome(ctx, n.Home)
 	if err != nil {
 		return err
@@ -245,13 +245,13 @@ func (b *agentBench) command(ctx context.Context, n *fleet.Node, command string)
 	return conn.Do(ctx, "global "+command)
 }
 
-func (b *agentBench) sql(ctx context.Context, n *fleet.Node, statement string) error {
+func (b *agentBench) sql(ctx context.Context, n *localcluster.Node, statement string) error {
 	return b.command(ctx, n, "sql "+statement)
 }
 
 // awaitLast waits until the agent with the highest id meets an SQL condition. That
 // agent is transferred last, and checking one row is cheap.
-func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition string) error {
+func (b *agentBench) awaitLast(ctx context.Context, n *localcluster.Node, condition string) error {
 	return b.awaitCount(ctx, n, fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id = %d AND %s", b.o.Agents, condition), 1, lastAgentInterval)
 }
 
@@ -259,7 +259,7 @@ func (b *agentBench) awaitLast(ctx context.Context, n *fleet.Node, condition str
 const exchangeTime = 5 * time.Minute
 
 // awaitCount polls a node until statement, an SQL count query, returns want.
-func (b *agentBench) awaitCount(ctx context.Context, n *fleet.Node, statement string, want int, every time.Duration) error {
+func (b *agentBench) awaitCount(ctx context.Context, n *localcluster.Node, statement string, want int, every time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 	defer cancel()
 	conn, err := wdb.ConnectHome(ctx, n.Home)

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -81,12 +81,12 @@ func API(ctx context.Context, o APIOptions) (*APIReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &apiBench{o: o, report: APIReport{Machine: thisMachine()}}
 	if o.Remote.URL != "" {
-		return &b.report, withAPI(ctx, o.Remote, func(c *fleet.APIClient) error { return b.calls(ctx, "remote", c, o.Remote) })
+		return &b.report, withAPI(ctx, o.Remote, func(c *localcluster.APIClient) error { return b.calls(ctx, "remote", c, o.Remote) })
 	}
 	b.report.Agents = o.Agents
 	o.Progress(fmt.Sprintf("making %d agents", o.Agents))
 	seed := seedAgents(ctx, o.Agents)
-	cluster := fleet.Options{Workers: 2, Join: !o.Shared, Dir: o.Dir, API: true, Prepare: func(n *fleet.Node) error {
+	cluster := localcluster.Options{Workers: 2, Join: !o.Shared, Dir: o.Dir, API: true, Prepare: func(n *localcluster.Node) error {
 		return errors.Join(seed(n), rewrite(filepath.Join(n.Home, config.APIConfPath), noRequestLimit()))
 	}}
 	return &b.report, withFleet(ctx, cluster, b.cluster)
@@ -97,7 +97,7 @@ func noRequestLimit() *strings.Replacer {
 	return strings.NewReplacer("#access:\n", "access:\n  max_request_per_minute: 0\n")
 }
 
-func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
+func (b *apiBench) cluster(ctx context.Context, f *localcluster.Fleet) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -112,9 +112,9 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 	defer poll.Start(ctx, first.Run)()
 	worker := f.Workers()[1]
 	b.meter = cpuMeter{f.Master().PID(), worker.PID()}
-	for _, n := range []*fleet.Node{worker, f.Master()} {
-		target := client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()}
-		err := withAPI(ctx, target, func(c *fleet.APIClient) error {
+	for _, n := range []*localcluster.Node{worker, f.Master()} {
+		target := client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: localcluster.APIUser, Password: f.APIPassword()}
+		err := withAPI(ctx, target, func(c *localcluster.APIClient) error {
 			if n == worker && b.o.Pagers > 0 { // do this first: the nodes are still busy starting up, which would distort the rates
 				if err := b.page(ctx, f, c); err != nil {
 					return err
@@ -130,8 +130,8 @@ func (b *apiBench) cluster(ctx context.Context, f *fleet.Fleet) error {
 }
 
 // withAPI calls use with a client that has logged in.
-func withAPI(ctx context.Context, target client.Config, use func(*fleet.APIClient) error) error {
-	c, err := fleet.NewAPIClient(target)
+func withAPI(ctx context.Context, target client.Config, use func(*localcluster.APIClient) error) error {
+	c, err := localcluster.NewAPIClient(target)
 	if err != nil {
 		return err
 	}
@@ -144,7 +144,7 @@ func withAPI(ctx context.Context, target client.Config, use func(*fleet.APIClien
 
 // calls measures all calls on one node. The test with many connections (Crowd) comes last,
 // because a node may need a long time to recover from it.
-func (b *apiBench) calls(ctx context.Context, where string, c *fleet.APIClient, target client.Config) error {
+func (b *apiBench) calls(ctx context.Context, where string, c *localcluster.APIClient, target client.Config) error {
 	get := func(path string, clients ...int) apiCall {
 		return apiCall{
 			name: "GET " + path, clients: clients,
@@ -225,7 +225,7 @@ func awaitSuccess(ctx context.Context, check func(context.Context) error, retry 
 
 // checkAnswer returns an error unless a request returns items. An answer with failed items
 // also has status 200, and would look misleadingly fast.
-func checkAnswer(ctx context.Context, c *fleet.APIClient, path string) error {
+func checkAnswer(ctx context.Context, c *localcluster.APIClient, path string) error {
 	var body bytes.Buffer
 	if err := c.Get(ctx, path, &body); err != nil {
 		return err
@@ -243,7 +243,7 @@ func checkAnswer(ctx context.Context, c *fleet.APIClient, path string) error {
 }
 
 // page lets several clients read all agents at the same time.
-func (b *apiBench) page(ctx context.Context, f *fleet.Fleet, c *fleet.APIClient) (err error) {
+func (b *apiBench) page(ctx context.Context, f *localcluster.Fleet, c *localcluster.APIClient) (err error) {
 	b.o.Progress(fmt.Sprintf("%d clients page through all agents", b.o.Pagers))
 	pages := b.o.Agents/pageSize + 1 // one more page, because the list also includes the manager
 	r := &PagingReport{Clients: b.o.Pagers, Pages: b.o.Pagers * pages}

@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"sync"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 const (
@@ -89,7 +89,7 @@ func startBareProcess(ctx context.Context, dir string) (_ *bareProcess, err erro
 		return nil, err
 	}
 	p := new(bareProcess)
-	if p.dir, err = os.MkdirTemp(cmp.Or(dir, fleet.TempDir()), "bare-"); err != nil {
+	if p.dir, err = os.MkdirTemp(cmp.Or(dir, localcluster.TempDir()), "bare-"); err != nil {
 		return nil, err
 	}
 	defer func() {

@@ -13,12 +13,12 @@ import (
 
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/owned"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // BucketOptions configures Bucket.
@@ -69,7 +69,7 @@ func Bucket(ctx context.Context, o BucketOptions) (r *BucketReport, err error) {
 }
 
 // useBucket adds a mock to a node's settings, and returns them.
-func useBucket(n *fleet.Node, server *mocks3.Server, interval time.Duration) (bucketout.Settings, error) {
+func useBucket(n *localcluster.Node, server *mocks3.Server, interval time.Duration) (bucketout.Settings, error) {
 	store := objectstore.Config{
 		URL:             "s3://" + mocks3.Bucket + "/bench",
 		Endpoint:        server.Endpoint(),
@@ -96,7 +96,7 @@ func appendTo(path string, text []byte) error {
 
 // uploadBench has two nodes, which run side by side so that they meet the same noise.
 type uploadBench struct {
-	nodes    [2]*fleet.Node // without and with the bucket
+	nodes    [2]*localcluster.Node // without and with the bucket
 	settings bucketout.Settings
 	messages [][]byte
 }
@@ -111,12 +111,12 @@ func measureUploads(ctx context.Context, o BucketOptions) (uploads []BucketUploa
 		return nil, err
 	}
 	defer server.Close()
-	addBucket := func(n *fleet.Node) (err error) {
+	addBucket := func(n *localcluster.Node) (err error) {
 		b.settings, err = useBucket(n, server, o.Time)
 		return err
 	}
-	for i, prepare := range []func(*fleet.Node) error{nil, addBucket} {
-		dir, dirErr := os.MkdirTemp(cmp.Or(o.Dir, fleet.TempDir()), "")
+	for i, prepare := range []func(*localcluster.Node) error{nil, addBucket} {
+		dir, dirErr := os.MkdirTemp(cmp.Or(o.Dir, localcluster.TempDir()), "")
 		if dirErr != nil {
 			return nil, dirErr
 		}
@@ -209,21 +209,21 @@ func (r *BucketReport) Table(width int) (text string) {
 		}
 	}
 	for i, s := range r.Searches {
-		fetched := fmt.Sprintf("%s (%.1f%%)", screen.Size(s.Fetched), 100*float64(s.Fetched)/float64(s.Stored))
+		fetched := fmt.Sprintf("%s (%.1f%%)", terminal.Size(s.Fetched), 100*float64(s.Fetched)/float64(s.Stored))
 		searches[i] = []string{
 			s.form(),
 			fmt.Sprint(s.Pieces),
-			screen.Size(s.Stored),
+			terminal.Size(s.Stored),
 			fmt.Sprintf("%.0fms", s.MS.Median),
 			fmt.Sprint(s.Requests),
 			fetched,
 		}
 	}
 	if len(uploads) > 0 {
-		text += screen.Table(tableColumns(1, "CPU time for an event", "without", "with a bucket", "added"), uploads, width)
+		text += terminal.Table(tableColumns(1, "CPU time for an event", "without", "with a bucket", "added"), uploads, width)
 	}
 	if len(searches) > 0 {
-		text += screen.Table(tableColumns(1, "a rare word", "objects", "size", "time", "requests", "fetched"), searches, width)
+		text += terminal.Table(tableColumns(1, "a rare word", "objects", "size", "time", "requests", "fetched"), searches, width)
 	}
 	return text
 }

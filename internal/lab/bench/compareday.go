@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -69,7 +69,7 @@ func (d *comparedDay) measure(ctx context.Context, report *CompareReport) (err e
 
 // start starts the managers, whose results will go into row, and returns Wazuh's version.
 func (d *comparedDay) start(ctx context.Context, row *CompareRow) (version string, err error) {
-	parent, err := filepath.Abs(cmp.Or(d.o.Dir, fleet.TempDir()))
+	parent, err := filepath.Abs(cmp.Or(d.o.Dir, localcluster.TempDir()))
 	if err != nil {
 		return "", err
 	}

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/unixsock"
 )
@@ -23,17 +23,17 @@ import (
 // comparedNode is Testudo as a manager. It judges the node by its files, so that the node may be
 // of an earlier release.
 type comparedNode struct {
-	*fleet.Node
+	*localcluster.Node
 	zone zone
 }
 
 // newComparedFleet installs one node below dir.
-func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone, keys []agent.Key) (*fleet.Fleet, error) {
+func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone, keys []agent.Key) (*localcluster.Fleet, error) {
 	zoneFile := filepath.Join(dir, "zone")
 	if err := os.WriteFile(zoneFile, z.file(), 0o640); err != nil {
 		return nil, err
 	}
-	prepare := func(n *fleet.Node) error {
+	prepare := func(n *localcluster.Node) error {
 		if err := install(n.Home, o.Ruleset, keys); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone,
 		// The pause after midnight only has to cover the rotation.
 		return os.WriteFile(filepath.Join(n.Home, layout.LocalInternalOptions), []byte("monitord.day_wait=2\n"), 0o640)
 	}
-	return fleet.New(ctx, fleet.Options{
+	return localcluster.New(ctx, localcluster.Options{
 		Dir:     dir,
 		Program: o.Program,
 		API:     true,

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // CompareReport is the result of Compare.
@@ -104,8 +104,8 @@ func (r *CompareReport) Table(width int) string {
 		runs = append(runs, row.runCells("Testudo", row.Testudo))
 	}
 	runColumns := tableColumns(2, "row", "manager", "runs x events", "a run", "us by day", "analysed", "alerts", "files")
-	return screen.Table(columns, costs, width) + "\n" +
-		screen.Table(runColumns, runs, width) + "\n" +
+	return terminal.Table(columns, costs, width) + "\n" +
+		terminal.Table(runColumns, runs, width) + "\n" +
 		strings.Join(r.notes(), "\n") + "\n"
 }
 
@@ -137,7 +137,7 @@ func (r CompareRow) runCells(manager string, m *CompareResult) []string {
 		strings.Join(slices.Compact(extremes), "-"),
 	}
 	if r.Events > 0 {
-		cells = append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), screen.Size(m.Bytes))
+		cells = append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), terminal.Size(m.Bytes))
 	}
 	return cells
 }

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/lab/fleet"
-	"testudo/internal/platform/screen"
+	"testudo/internal/lab/localcluster"
+	"testudo/internal/platform/terminal"
 )
 
 // CPUCost is CPU time in microseconds, by process. Unlike latency, it depends little on
@@ -38,7 +38,7 @@ func (c CPUCost) per(count int) CPUCost {
 type cpuMeter struct{ master, worker int }
 
 // meterOf returns a meter for the master and the first worker of a running fleet.
-func meterOf(f *fleet.Fleet) cpuMeter { return cpuMeter{f.Master().PID(), f.Workers()[0].PID()} }
+func meterOf(f *localcluster.Fleet) cpuMeter { return cpuMeter{f.Master().PID(), f.Workers()[0].PID()} }
 
 // measure returns the CPU time that the processes use while work runs.
 func (m cpuMeter) measure(work func() error) (CPUCost, error) {
@@ -98,7 +98,7 @@ func cpuOf(pid int) (float64, error) {
 	if pid == 0 {
 		return 0, nil
 	}
-	u, err := fleet.UsageOf(pid)
+	u, err := localcluster.UsageOf(pid)
 	return micros(u.CPU), err
 }
 
@@ -115,7 +115,7 @@ func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsec
 
 // resetPeaks resets the nodes' peak memory, and returns the current memory of the master
 // and of the largest worker.
-func resetPeaks(f *fleet.Fleet) (master, worker int64, err error) {
+func resetPeaks(f *localcluster.Fleet) (master, worker int64, err error) {
 	for _, n := range f.Nodes() {
 		if err := n.ResetPeak(); err != nil {
 			return 0, 0, err
@@ -136,4 +136,4 @@ func (c CPUCost) cells() []string {
 }
 
 // costColumns returns the table columns for CPUCost.cells.
-func costColumns() []screen.Column { return tableColumns(0, "CPU us: master", "worker", "client") }
+func costColumns() []terminal.Column { return tableColumns(0, "CPU us: master", "worker", "client") }

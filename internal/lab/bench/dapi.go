@@ -11,7 +11,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 // DAPIOptions configures DAPI.
@@ -112,15 +112,15 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	}
 	steps := []struct {
 		agents int
-		run    func(context.Context, *fleet.Fleet) error
+		run    func(context.Context, *localcluster.Fleet) error
 	}{{o.Agents, b.small}, {o.Many, b.large}}
 	for _, step := range steps {
 		if step.agents == 0 {
 			continue
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
-		cluster := fleet.Options{Workers: 2, Join: !o.Shared, API: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
-		err := withFleet(ctx, cluster, func(ctx context.Context, f *fleet.Fleet) error {
+		cluster := localcluster.Options{Workers: 2, Join: !o.Shared, API: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
+		err := withFleet(ctx, cluster, func(ctx context.Context, f *localcluster.Fleet) error {
 			if err := f.Start(ctx, nil); err != nil {
 				return err
 			}
@@ -138,16 +138,16 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 }
 
 // logIn gets a token if the workers have joined.
-func (b *dapiBench) logIn(ctx context.Context, f *fleet.Fleet) error {
+func (b *dapiBench) logIn(ctx context.Context, f *localcluster.Fleet) error {
 	if b.o.Shared {
 		return nil
 	}
-	c, err := fleet.NewAPIClient(client.Config{URL: f.Master().APIURL(), CAFile: f.Master().APICertificate()})
+	c, err := localcluster.NewAPIClient(client.Config{URL: f.Master().APIURL(), CAFile: f.Master().APICertificate()})
 	if err != nil {
 		return err
 	}
 	defer c.Close()
-	b.token, err = c.LogIn(ctx, fleet.APIUser, f.APIPassword())
+	b.token, err = c.LogIn(ctx, localcluster.APIUser, f.APIPassword())
 	return err
 }
 
@@ -161,11 +161,11 @@ func (b *dapiBench) onWorker(request string) string {
 
 // small measures the calls with small answers (localCalls) on the master and on a
 // worker. It then measures again while the second worker is stopped.
-func (b *dapiBench) small(ctx context.Context, f *fleet.Fleet) error {
+func (b *dapiBench) small(ctx context.Context, f *localcluster.Fleet) error {
 	if err := b.measureBareSocket(ctx); err != nil {
 		return err
 	}
-	for _, n := range []*fleet.Node{f.Master(), f.Workers()[0]} {
+	for _, n := range []*localcluster.Node{f.Master(), f.Workers()[0]} {
 		if err := b.calls(ctx, n.Role, n.LocalSocket()); err != nil {
 			return err
 		}
@@ -208,7 +208,7 @@ const frozenCalls = 20
 
 // frozen stops one worker with SIGSTOP and leaves calls waiting for it. Meanwhile it
 // measures calls on the master and on the other worker, which must not slow down.
-func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
+func (b *dapiBench) frozen(ctx context.Context, f *localcluster.Fleet) (err error) {
 	b.o.Progress("the same calls, while others wait for a stopped node")
 	stuck := f.Workers()[1]
 	if err := stuck.Signal(syscall.SIGSTOP); err != nil {
@@ -230,7 +230,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 			return nil
 		})
 	}
-	for _, n := range []*fleet.Node{f.Master(), f.Workers()[0]} {
+	for _, n := range []*localcluster.Node{f.Master(), f.Workers()[0]} {
 		for _, call := range localCalls() {
 			r, err := b.measure(ctx, n.Role, n.LocalSocket(), call, 10)
 			if err != nil {
@@ -244,7 +244,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *fleet.Fleet) (err error) {
 
 // large measures one request with a large answer: it asks a worker for the list of all
 // agents.
-func (b *dapiBench) large(ctx context.Context, f *fleet.Fleet) error {
+func (b *dapiBench) large(ctx context.Context, f *localcluster.Fleet) error {
 	b.o.Progress(fmt.Sprintf("one answer of %d agents", b.o.Many))
 	master, worker := f.Master(), f.Workers()[0]
 	r := &LargeReport{}

@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 )
 
@@ -115,7 +115,7 @@ func noRateLimit() *strings.Replacer {
 }
 
 // cluster starts a master and one worker with the given number of agents.
-func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, error) {
+func (b *enrolBench) cluster(ctx context.Context, agents int) (*localcluster.Fleet, error) {
 	b.o.Progress(fmt.Sprintf("a master and a worker with %d agents", agents))
 	herd := seedAgents(ctx, agents)
 	dir := b.o.Dir
@@ -125,9 +125,9 @@ func (b *enrolBench) cluster(ctx context.Context, agents int) (*fleet.Fleet, err
 			return nil, err
 		}
 	}
-	f, err := fleet.New(ctx, fleet.Options{
+	f, err := localcluster.New(ctx, localcluster.Options{
 		Workers: 1, Dir: dir,
-		Prepare: func(n *fleet.Node) error {
+		Prepare: func(n *localcluster.Node) error {
 			if err := rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit()); err != nil || agents == 0 {
 				return err
 			}

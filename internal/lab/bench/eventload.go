@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/eventmix"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -101,7 +101,7 @@ func (t *eventTarget) run(ctx context.Context, send func(processed int) (sent in
 	r.Lost = max(before.processed+r.Sent-after.processed, 0) // could be negative, because the node also counts events of its own
 	r.Alerts = after.alerts - before.alerts
 	r.CPU, r.ClientCPU = cost.per(r.Sent).Master, cost.per(r.Sent).Client
-	usage, err := fleet.UsageOf(t.pid)
+	usage, err := localcluster.UsageOf(t.pid)
 	r.PeakRSS = usage.PeakRSS
 	return r, err
 }

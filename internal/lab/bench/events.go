@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -61,7 +61,7 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 	started := len(o.Homes) == 0
 	if started {
 		o.Progress("starting a node")
-		f, startErr := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return useRuleset(n.Home, o.Ruleset) })
+		f, startErr := startEventNode(ctx, o.Dir, func(n *localcluster.Node) error { return useRuleset(n.Home, o.Ruleset) })
 		if startErr != nil {
 			return nil, startErr
 		}
@@ -104,8 +104,8 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 const NewNode = "new node"
 
 // startEventNode starts a cluster of one node and waits until it analyses events.
-func startEventNode(ctx context.Context, dir string, prepare func(*fleet.Node) error) (*fleet.Fleet, error) {
-	f, err := fleet.New(ctx, fleet.Options{Dir: dir, Prepare: prepare})
+func startEventNode(ctx context.Context, dir string, prepare func(*localcluster.Node) error) (*localcluster.Fleet, error) {
+	f, err := localcluster.New(ctx, localcluster.Options{Dir: dir, Prepare: prepare})
 	if err != nil {
 		return nil, err
 	}

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 )
@@ -43,7 +43,7 @@ const (
 // failoverBench is the state of one call of Failover.
 type failoverBench struct {
 	o      FailoverOptions
-	fleet  *fleet.Fleet
+	fleet  *localcluster.Fleet
 	report FailoverReport
 	kills  killLog
 
@@ -61,7 +61,7 @@ type failoverBench struct {
 func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &failoverBench{o: o, report: FailoverReport{Machine: thisMachine(), Agents: o.Agents}}
-	cluster := fleet.Options{Workers: eligibleNodes, Masters: eligibleNodes, API: true, Dir: o.Dir, Keep: o.Keep, Prepare: func(n *fleet.Node) error {
+	cluster := localcluster.Options{Workers: eligibleNodes, Masters: eligibleNodes, API: true, Dir: o.Dir, Keep: o.Keep, Prepare: func(n *localcluster.Node) error {
 		return errors.Join(
 			rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit()),
 			rewrite(filepath.Join(n.Home, config.APIConfPath), noRequestLimit()),
@@ -70,7 +70,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	return &b.report, withFleet(ctx, cluster, b.run)
 }
 
-func (b *failoverBench) run(ctx context.Context, f *fleet.Fleet) error {
+func (b *failoverBench) run(ctx context.Context, f *localcluster.Fleet) error {
 	b.fleet = f
 	b.o.Progress(fmt.Sprintf("%d master-eligible nodes and a worker in %s; %d agents enrol and connect", eligibleNodes, f.Dir(), b.o.Agents))
 	if err := withTimeout(ctx, b.prepare); err != nil {
@@ -109,7 +109,7 @@ func withTimeout(ctx context.Context, step func(context.Context) error) error {
 }
 
 // enrolAddresses returns the addresses at which the nodes of a fleet enrol agents.
-func enrolAddresses(f *fleet.Fleet) []string {
+func enrolAddresses(f *localcluster.Fleet) []string {
 	addresses := make([]string, len(f.Nodes()))
 	for i, n := range f.Nodes() {
 		addresses[i] = n.EnrolAddress()
@@ -150,7 +150,7 @@ func (b *failoverBench) prepare(ctx context.Context) (err error) {
 	}
 	b.agents, err = simulate.NewFleet(simulate.FleetOptions{
 		Keys: b.first.Keys(), Servers: servers, Rate: b.o.Events, Retries: 1, RetryInterval: 250 * time.Millisecond,
-		Homes: fleet.Homes(b.fleet.Nodes()), Patience: 10 * time.Second, Killed: b.kills.killedSince,
+		Homes: localcluster.Homes(b.fleet.Nodes()), Patience: 10 * time.Second, Killed: b.kills.killedSince,
 	})
 	return err
 }
@@ -199,7 +199,7 @@ func (b *failoverBench) round(ctx context.Context) error {
 // checkLosses waits until every home has each key and rule file acknowledged so far, and each
 // event sent so far has arrived. The loads go on meanwhile.
 func (b *failoverBench) checkLosses(ctx context.Context) error {
-	homes := fleet.Homes(b.fleet.Nodes())
+	homes := localcluster.Homes(b.fleet.Nodes())
 	var keys Changes
 	for _, e := range []*simulate.Enrolment{b.first, b.enrolments} {
 		if err := e.CheckHomes(ctx, homes, recoveryTime); err != nil {
@@ -225,12 +225,12 @@ func (b *failoverBench) verify(ctx context.Context) error {
 		r.Files, err = b.fleet.WaitEqual(ctx)
 		return err
 	})
-	if errors.Is(err, fleet.ErrDiffers) {
+	if errors.Is(err, localcluster.ErrDiffers) {
 		r.Difference = err.Error()
 	} else if err != nil {
 		return err
 	}
-	homes := fleet.Homes(b.fleet.Nodes())
+	homes := localcluster.Homes(b.fleet.Nodes())
 	for _, e := range []*simulate.Enrolment{b.first, b.enrolments} {
 		if err := e.CheckHomes(ctx, homes, 0); err != nil {
 			return err
@@ -254,7 +254,7 @@ type killLog struct {
 
 // kill kills a node. It returns the outage: the time from the signal until the first
 // successful enrolment that began after the node exited.
-func (l *killLog) kill(ctx context.Context, n *fleet.Node) (outage time.Duration, err error) {
+func (l *killLog) kill(ctx context.Context, n *localcluster.Node) (outage time.Duration, err error) {
 	next := make(chan time.Time, 1)
 	l.mu.Lock()
 	signalled := time.Now()

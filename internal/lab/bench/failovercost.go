@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/lab/stats"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ElectionCostOptions configures ElectionCost.
@@ -64,8 +64,8 @@ func (c *Comparison) add(side int, value float64) {
 type costBench struct {
 	o       ElectionCostOptions
 	report  ElectionCostReport
-	sides   [2]*fleet.Fleet // the cluster with a fixed master, and the one with an elected master
-	changes int             // number of file changes so far
+	sides   [2]*localcluster.Fleet // the cluster with a fixed master, and the one with an elected master
+	changes int                    // number of file changes so far
 }
 
 // ElectionCost compares two clusters of three nodes: one with a fixed master, and one
@@ -75,10 +75,10 @@ func ElectionCost(ctx context.Context, o ElectionCostOptions) (report *ElectionC
 	o.Progress = orDiscard(o.Progress)
 	b := &costBench{o: o, report: ElectionCostReport{Machine: thisMachine(), Rounds: o.Rounds}}
 	for side, masters := range []int{0, eligibleNodes} {
-		cluster := fleet.Options{Workers: eligibleNodes - 1, Masters: masters, Dir: o.Dir, Prepare: func(n *fleet.Node) error {
+		cluster := localcluster.Options{Workers: eligibleNodes - 1, Masters: masters, Dir: o.Dir, Prepare: func(n *localcluster.Node) error {
 			return rewrite(filepath.Join(n.Home, layout.Settings), noRateLimit())
 		}}
-		f, newErr := fleet.New(ctx, cluster) // both clusters can share o.Dir, because their node names differ
+		f, newErr := localcluster.New(ctx, cluster) // both clusters can share o.Dir, because their node names differ
 		if newErr != nil {
 			return nil, newErr
 		}
@@ -141,7 +141,7 @@ func (b *costBench) change(ctx context.Context, side int) error {
 // measureEnrolments enrols count agents at all nodes of a fleet, and waits until all nodes
 // have their keys. It returns the enrolments per second, and the nodes' CPU time for each
 // in microseconds.
-func measureEnrolments(ctx context.Context, f *fleet.Fleet, clients, count int) (rate, cpu float64, err error) {
+func measureEnrolments(ctx context.Context, f *localcluster.Fleet, clients, count int) (rate, cpu float64, err error) {
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: clients})
 	if err != nil {
 		return 0, 0, err
@@ -165,7 +165,7 @@ func measureEnrolments(ctx context.Context, f *fleet.Fleet, clients, count int) 
 	return r.Achieved, micros(after-before) / float64(count), errors.Join(err, ctx.Err())
 }
 
-func totalCPU(f *fleet.Fleet) (sum time.Duration, err error) {
+func totalCPU(f *localcluster.Fleet) (sum time.Duration, err error) {
 	for _, n := range f.Nodes() {
 		u, err := n.Usage()
 		if err != nil {
@@ -188,5 +188,5 @@ func (r *ElectionCostReport) Table(width int) string {
 			row("  CPU of all nodes for each", "%.0fus", e.CPU))
 	}
 	rows = append(rows, row("changed file to the last worker", "%.1fms", r.Change))
-	return screen.Table(tableColumns(1, fmt.Sprintf("three nodes, medians of %d rounds", r.Rounds), "one master", "three masters", "ratio"), rows, width)
+	return terminal.Table(tableColumns(1, fmt.Sprintf("three nodes, medians of %d rounds", r.Rounds), "one master", "three masters", "ratio"), rows, width)
 }

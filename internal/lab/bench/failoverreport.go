@@ -6,8 +6,8 @@ import (
 
 	"testudo/internal/lab/simulate"
 	"testudo/internal/lab/stats"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // FailoverReport is the result of Failover. Times are in seconds.
@@ -101,12 +101,12 @@ func (d Distribution) row(name string) []string {
 func (r *FailoverReport) Table(width int) string {
 	var b strings.Builder
 	if len(r.Kills) > 0 {
-		b.WriteString(screen.Table(tableColumns(1, fmt.Sprintf("%d kills of the master", len(r.Kills)), "min", "median", "p90", "p99", "max"), [][]string{
+		b.WriteString(terminal.Table(tableColumns(1, fmt.Sprintf("%d kills of the master", len(r.Kills)), "min", "median", "p90", "p99", "max"), [][]string{
 			r.Outage.row("from the kill to the next enrolment"), r.Return.row("from the restart to being in sync and voting"),
 		}, width) + "\n")
 	}
 	title := fmt.Sprintf("%.0f enrolments a second, %d connected agents", r.EnrolmentRate, r.Agents)
-	b.WriteString(screen.Table(tableColumns(1, title, "count", "lost"), [][]string{
+	b.WriteString(terminal.Table(tableColumns(1, title, "count", "lost"), [][]string{
 		{"acknowledged keys", fmt.Sprint(r.Keys.Acknowledged), fmt.Sprint(r.Keys.Lost)},
 		{"acknowledged rule files", fmt.Sprint(r.Rules.Acknowledged), fmt.Sprint(r.Rules.Lost)},
 		{"sent events", fmt.Sprint(r.Events.Sent), fmt.Sprint(r.Events.Lost)},

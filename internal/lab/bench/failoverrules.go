@@ -13,7 +13,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -42,11 +42,11 @@ type uploader struct {
 }
 
 // newUploader logs in at every node. rate is the number of uploads per second.
-func newUploader(ctx context.Context, f *fleet.Fleet, rate float64) (*uploader, error) {
+func newUploader(ctx context.Context, f *localcluster.Fleet, rate float64) (*uploader, error) {
 	u := &uploader{interval: time.Duration(float64(time.Second) / rate), failures: map[string]int{}}
 	defer u.closeIdle()
 	for _, n := range f.Nodes() {
-		c, err := client.New(client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: f.APIPassword()})
+		c, err := client.New(client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: localcluster.APIUser, Password: f.APIPassword()})
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -59,7 +59,7 @@ const (
 
 // indexerBench is the state of one call of Indexer.
 type indexerBench struct {
-	node    *fleet.Node
+	node    *localcluster.Node
 	indexer indexerTarget
 	samples [][2][]byte // real alerts: the text before and after the value of "id"
 	written int         // numbered alerts in all backlogs so far
@@ -77,7 +77,7 @@ func Indexer(ctx context.Context, o IndexerOptions) (r *IndexerReport, err error
 	}
 	defer b.indexer.close()
 	o.Progress("starting a node")
-	f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error {
+	f, err := startEventNode(ctx, o.Dir, func(n *localcluster.Node) error {
 		settings := fmt.Appendf(nil, "metrics: {address: %q}\nindexer:\n  alerts: true\n  hosts: [%q]\n", n.Metrics, b.indexer.url)
 		if o.CAFile != "" {
 			settings = fmt.Appendf(settings, "  ca_files: [%q]\n", o.CAFile)

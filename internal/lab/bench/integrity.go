@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -114,9 +114,9 @@ func clusterJSON(interval time.Duration) string {
 }
 
 func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
-	f, err := fleet.New(ctx, fleet.Options{
+	f, err := localcluster.New(ctx, localcluster.Options{
 		Workers: o.Workers, Join: !o.Shared, Dir: o.Dir, ClusterJSON: clusterJSON(o.Interval),
-		Prepare: func(n *fleet.Node) error {
+		Prepare: func(n *localcluster.Node) error {
 			if n.Role != "master" {
 				return nil
 			}
@@ -141,7 +141,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	m.finishPart()
 	steps := []struct {
 		what string
-		do   func(context.Context, Options, *fleet.Fleet, *integritySamples) error
+		do   func(context.Context, Options, *localcluster.Fleet, *integritySamples) error
 	}{
 		{"first sync", firstSync},
 		{"rounds in which nothing changes", idleRounds},
@@ -157,7 +157,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	return nil
 }
 
-func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *integritySamples) error {
+func firstSync(ctx context.Context, _ Options, f *localcluster.Fleet, m *integritySamples) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *integritySampl
 	}
 	m.first.Add(last)
 	m.finishPart()
-	return eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
+	return eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) {
 		if n.Role == "master" {
 			m.masterSync.Add(u.CPU)
 		} else {
@@ -182,7 +182,7 @@ func firstSync(ctx context.Context, _ Options, f *fleet.Fleet, m *integritySampl
 
 // waitInStep waits until the master has recorded every worker as in sync, and returns
 // the workers' states.
-func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeState, err error) {
+func waitInStep(ctx context.Context, f *localcluster.Fleet) (inStep []filestate.NodeState, err error) {
 	err = poll.Until(ctx, 50*time.Millisecond, func() (bool, error) {
 		all, err := f.States(ctx)
 		inStep = slices.DeleteFunc(all, func(n filestate.NodeState) bool {
@@ -197,12 +197,12 @@ func waitInStep(ctx context.Context, f *fleet.Fleet) (inStep []filestate.NodeSta
 }
 
 // idleRounds measures the CPU time of integrity checks that find no differences.
-func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
+func idleRounds(ctx context.Context, o Options, f *localcluster.Fleet, m *integritySamples) error {
 	if err := poll.Sleep(ctx, cooldown); err != nil {
 		return err
 	}
 	before := map[string]time.Duration{}
-	if err := eachUsage(f, func(n *fleet.Node, u fleet.Usage) { before[n.Name] = u.CPU }); err != nil {
+	if err := eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) { before[n.Name] = u.CPU }); err != nil {
 		return err
 	}
 	for range o.Rounds {
@@ -211,7 +211,7 @@ func idleRounds(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamp
 		}
 		m.finishPart()
 	}
-	return eachUsage(f, func(n *fleet.Node, u fleet.Usage) {
+	return eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) {
 		each := (u.CPU - before[n.Name]) / time.Duration(o.Rounds)
 		if n.Role == "master" {
 			m.masterRound.Add(each / time.Duration(len(f.Workers())))
@@ -228,7 +228,7 @@ const cooldown = 3 * time.Second
 
 // changes modifies one file at a time on the master and measures how long it takes to
 // reach each worker.
-func changes(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples) error {
+func changes(ctx context.Context, o Options, f *localcluster.Fleet, m *integritySamples) error {
 	for i := range o.Changes {
 		took, err := changeFile(ctx, f, o.Tree.Path(i%o.Tree.Files), fmt.Appendf(nil, "changed %d\n", i))
 		if err != nil {
@@ -246,7 +246,7 @@ func changes(ctx context.Context, o Options, f *fleet.Fleet, m *integritySamples
 }
 
 // changeFile saves a file on the master, and returns how long each worker takes to get it.
-func changeFile(ctx context.Context, f *fleet.Fleet, path string, content []byte) ([]time.Duration, error) {
+func changeFile(ctx context.Context, f *localcluster.Fleet, path string, content []byte) ([]time.Duration, error) {
 	target := filepath.Join(f.Master().Home, path)
 	if err := os.WriteFile(target+".tmp", content, 0o660); err != nil {
 		return nil, err
@@ -281,13 +281,13 @@ func waitContent(ctx context.Context, path string, want []byte) error {
 	return nil
 }
 
-func peaks(_ context.Context, _ Options, f *fleet.Fleet, m *integritySamples) error {
+func peaks(_ context.Context, _ Options, f *localcluster.Fleet, m *integritySamples) error {
 	master, worker, err := peaksOf(f)
 	m.masterPeak, m.workerPeak = max(m.masterPeak, master), max(m.workerPeak, worker)
 	return err
 }
 
-func eachUsage(f *fleet.Fleet, each func(*fleet.Node, fleet.Usage)) error {
+func eachUsage(f *localcluster.Fleet, each func(*localcluster.Node, localcluster.Usage)) error {
 	for _, n := range f.Nodes() {
 		u, err := n.Usage()
 		if err != nil {

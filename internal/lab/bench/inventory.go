@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -30,7 +30,7 @@ type InventoryOptions struct {
 type inventoryBench struct {
 	*storeTarget
 	o      InventoryOptions
-	node   *fleet.Node
+	node   *localcluster.Node
 	tables []*agentmodel.Table
 	agents []*agentmodel.Agent
 	report InventoryReport
@@ -52,7 +52,7 @@ func Inventory(ctx context.Context, o InventoryOptions) (report *InventoryReport
 	}
 	o.Progress("starting a node")
 	keys := sharedKeys(o.Agents)
-	f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return install(n.Home, "", keys) })
+	f, err := startEventNode(ctx, o.Dir, func(n *localcluster.Node) error { return install(n.Home, "", keys) })
 	if err != nil {
 		return nil, err
 	}

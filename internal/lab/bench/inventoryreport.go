@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"testudo/internal/lab/agentmodel"
-	"testudo/internal/lab/fleet"
-	"testudo/internal/platform/screen"
+	"testudo/internal/lab/localcluster"
+	"testudo/internal/platform/terminal"
 )
 
 // sampleEvery is the interval at which Inventory reads the node's metrics.
@@ -40,7 +40,7 @@ type InventoryReport struct {
 
 // sample updates the report from the node's metrics. It asks again after a timeout,
 // which an overloaded machine can cause.
-func (r *InventoryReport) sample(ctx context.Context, node *fleet.Node) error {
+func (r *InventoryReport) sample(ctx context.Context, node *localcluster.Node) error {
 	page, err := node.Get(ctx, "/metrics")
 	for began := time.Now(); errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil && time.Since(began) < eventSettle; {
 		page, err = node.Get(ctx, "/metrics")
@@ -67,13 +67,13 @@ func (r *InventoryReport) OK() bool { return r.Lost+r.Dropped+r.Unmatched+r.Wron
 
 // Table formats the report as text.
 func (r *InventoryReport) Table(width int) string {
-	return screen.Table(tableColumns(1, fmt.Sprintf("inventories of %d agents", r.Agents), ""), [][]string{
+	return terminal.Table(tableColumns(1, fmt.Sprintf("inventories of %d agents", r.Agents), ""), [][]string{
 		{"time until all rows are committed", fmt.Sprintf("%.1fs", r.Seconds)},
 		{"rows a second", fmt.Sprintf("%.0f", r.PerSecond)},
 		{"CPU a row", fmt.Sprintf("%.1fus", r.CPU)},
-		{"peak memory", screen.Size(r.PeakRSS)},
+		{"peak memory", terminal.Size(r.PeakRSS)},
 		{"most events waiting for the analysis", fmt.Sprint(r.MaxWaiting)},
-		{"most memory for uncommitted commands", screen.Size(r.MaxQueuedBytes)},
+		{"most memory for uncommitted commands", terminal.Size(r.MaxQueuedBytes)},
 		{"messages sent", fmt.Sprint(r.Sent)},
 		{"messages lost", fmt.Sprint(r.Lost)},
 		{"dropped, as the node counts", fmt.Sprint(r.Dropped)},

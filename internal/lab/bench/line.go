@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 )
@@ -50,7 +50,7 @@ type IdleRun struct {
 // lineBench is the state of one call of Line.
 type lineBench struct {
 	o      LineOptions
-	node   *fleet.Node
+	node   *localcluster.Node
 	target *eventTarget
 	// All agents share one secret, so they can all send the same pre-encrypted events.
 	// This keeps the sender's CPU time very low.
@@ -70,7 +70,7 @@ func Line(ctx context.Context, o LineOptions) (report *LineReport, err error) {
 		return nil, err
 	}
 	o.Progress("starting a node")
-	f, err := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return install(n.Home, o.Ruleset, b.allKeys) })
+	f, err := startEventNode(ctx, o.Dir, func(n *localcluster.Node) error { return install(n.Home, o.Ruleset, b.allKeys) })
 	if err != nil {
 		return nil, err
 	}

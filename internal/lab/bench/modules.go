@@ -13,10 +13,10 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/eventmix"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ModuleOptions configures Modules.
@@ -66,7 +66,7 @@ func Modules(ctx context.Context, o ModuleOptions) (report *ModuleReport, err er
 	if len(o.Homes) == 0 {
 		o.Progress("starting a node")
 		keys := sharedKeys(o.Agents)
-		f, startErr := startEventNode(ctx, o.Dir, func(n *fleet.Node) error { return install(n.Home, o.Ruleset, keys) })
+		f, startErr := startEventNode(ctx, o.Dir, func(n *localcluster.Node) error { return install(n.Home, o.Ruleset, keys) })
 		if startErr != nil {
 			return nil, startErr
 		}
@@ -218,8 +218,8 @@ func (r *ModuleReport) Table(width int) string {
 		rows = append(rows, []string{
 			run.Where, run.Phase, fmt.Sprint(run.Sent), fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprintf("%.0f", 1e6/run.CPU),
 			fmt.Sprintf("%.1f", first.CPU/run.CPU), fmt.Sprint(run.Lost), fmt.Sprint(run.Alerts), fmt.Sprint(run.Rows),
-			fmt.Sprint(run.Wrong), screen.Size(run.PeakRSS),
+			fmt.Sprint(run.Wrong), terminal.Size(run.PeakRSS),
 		})
 	}
-	return screen.Table(columns, rows, width)
+	return terminal.Table(columns, rows, width)
 }

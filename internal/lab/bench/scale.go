@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 // ScaleRows returns the values for ScaleOptions.Rows.
@@ -60,7 +60,7 @@ func Scale(ctx context.Context, o ScaleOptions) (report *ScaleReport, err error)
 	o.Progress = orDiscard(o.Progress)
 	o.Agents = slices.Compact(slices.Sorted(slices.Values(o.Agents)))
 	b := &scaleBench{o: o, report: ScaleReport{Machine: thisMachine(), Programs: o.Programs}}
-	if b.dir, err = os.MkdirTemp(cmp.Or(o.Dir, fleet.TempDir()), "scale-"); err != nil {
+	if b.dir, err = os.MkdirTemp(cmp.Or(o.Dir, localcluster.TempDir()), "scale-"); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(b.dir)) }()
@@ -123,7 +123,7 @@ func (b *scaleBench) seed(ctx context.Context, agents int) (string, error) {
 	if err := os.Mkdir(dir, 0o750); err != nil {
 		return "", err
 	}
-	err := b.withCluster(ctx, fleet.Options{Dir: dir, Keep: true}, func(ctx context.Context, c *scaleCluster) error { return c.Start(ctx, nil) })
+	err := b.withCluster(ctx, localcluster.Options{Dir: dir, Keep: true}, func(ctx context.Context, c *scaleCluster) error { return c.Start(ctx, nil) })
 	if err == nil {
 		enrolled := time.Now().Add(-time.Hour).Format(time.DateTime)
 		err = errors.Join(
@@ -140,7 +140,7 @@ func (b *scaleBench) seed(ctx context.Context, agents int) (string, error) {
 }
 
 // copySeed gives a node the agents and groups of a home that seed returned.
-func copySeed(seed string, n *fleet.Node) error {
+func copySeed(seed string, n *localcluster.Node) error {
 	files := []string{layout.Keys, layout.GlobalDB}
 	if n.Role == "master" {
 		files = append(files, layout.AgentTimestamps)
@@ -155,13 +155,13 @@ func copySeed(seed string, n *fleet.Node) error {
 
 // withCluster creates a cluster of the measured program, passes it to run without starting
 // it, and then removes it.
-func (b *scaleBench) withCluster(ctx context.Context, o fleet.Options, run func(context.Context, *scaleCluster) error) error {
+func (b *scaleBench) withCluster(ctx context.Context, o localcluster.Options, run func(context.Context, *scaleCluster) error) error {
 	ctx, cancel := context.WithTimeout(ctx, scaleTime)
 	defer cancel()
 	o.Program, o.Dir = b.program, cmp.Or(o.Dir, b.dir)
 	// By default the first sync of all groups comes after 30 s, within a measurement.
 	o.ClusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
-	return withFleet(ctx, o, func(ctx context.Context, f *fleet.Fleet) error {
+	return withFleet(ctx, o, func(ctx context.Context, f *localcluster.Fleet) error {
 		for _, n := range f.Nodes() {
 			if err := dropEmptySections(filepath.Join(n.Home, layout.Settings)); err != nil {
 				return err

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/simulate"
 )
@@ -15,12 +15,12 @@ import (
 // withAgents starts a cluster, connects eventAgents agents that list all its nodes, and calls
 // run. It then disconnects the agents and returns their report. The nodes' alerts are searched
 // for the agents' events.
-func (b *scaleBench) withAgents(ctx context.Context, o fleet.Options, rate float64, run func(context.Context, *scaleCluster) error) (r simulate.FleetReport, err error) {
+func (b *scaleBench) withAgents(ctx context.Context, o localcluster.Options, rate float64, run func(context.Context, *scaleCluster) error) (r simulate.FleetReport, err error) {
 	load := simulate.FleetOptions{
 		Keys: sharedKeys(eventAgents), Rate: rate, Alerts: true, RetryInterval: b.o.Window / 2,
 		Killed: func(fakeagent.Server, time.Time) bool { return false },
 	}
-	o.Prepare = func(n *fleet.Node) error { return install(n.Home, "", load.Keys) }
+	o.Prepare = func(n *localcluster.Node) error { return install(n.Home, "", load.Keys) }
 	err = b.withCluster(ctx, o, func(ctx context.Context, c *scaleCluster) error {
 		if err := c.Start(ctx, nil); err != nil {
 			return err
@@ -65,7 +65,7 @@ func (b *scaleBench) fullDisk(ctx context.Context) error {
 	}
 	return withMemoryDisk(dir, func(setFull func(bool) error) error {
 		ready := 0
-		r, err := b.withAgents(ctx, fleet.Options{Dir: dir, OnCallersThread: true}, 1000, func(ctx context.Context, c *scaleCluster) error {
+		r, err := b.withAgents(ctx, localcluster.Options{Dir: dir, OnCallersThread: true}, 1000, func(ctx context.Context, c *scaleCluster) error {
 			if err := poll.Sleep(ctx, b.pause()); err != nil {
 				return err
 			}
@@ -105,7 +105,7 @@ const readyProbes = 20
 // agentsReturn measures whether one of b.count nodes gets its agents back: after "ctl
 // restart", and after an outage and "ctl rebalance".
 func (b *scaleBench) agentsReturn(ctx context.Context) error {
-	_, err := b.withAgents(ctx, fleet.Options{Workers: b.count - 1}, 0, func(ctx context.Context, c *scaleCluster) error {
+	_, err := b.withAgents(ctx, localcluster.Options{Workers: b.count - 1}, 0, func(ctx context.Context, c *scaleCluster) error {
 		worker := c.Workers()[0]
 		if _, err := c.Master().Run(ctx, "", "ctl", "restart", "--help"); err != nil {
 			b.report.Unmeasured = append(b.report.Unmeasured, Unmeasured{"ctl restart, " + programName(b.program), "it lacks the command", true})
@@ -128,7 +128,7 @@ func (b *scaleBench) agentsReturn(ctx context.Context) error {
 
 // shareAfter runs a command on the master, and records how far a worker then is below an
 // equal share of the agents.
-func (c *scaleCluster) shareAfter(ctx context.Context, worker *fleet.Node, name string, command ...string) error {
+func (c *scaleCluster) shareAfter(ctx context.Context, worker *localcluster.Node, name string, command ...string) error {
 	began := time.Now()
 	if _, err := c.Master().Run(ctx, "", command...); err != nil {
 		c.o.Progress("  " + err.Error()) // an older release lacks the command; the figure shows the effect

@@ -14,14 +14,14 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
 	"testudo/internal/installation/agent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
 // scaleCluster is a cluster that Scale measures.
 type scaleCluster struct {
 	*scaleBench
-	*fleet.Fleet
+	*localcluster.Fleet
 	idle     cost // of the master while nothing changes
 	enrolled int  // number of attempts to enrol
 }
@@ -49,7 +49,7 @@ const (
 func (b *scaleBench) pause() time.Duration { return b.o.Window / 20 }
 
 // start starts the given nodes of a cluster with a fixed master, and waits until they are ready.
-func (c *scaleCluster) start(ctx context.Context, nodes ...*fleet.Node) error {
+func (c *scaleCluster) start(ctx context.Context, nodes ...*localcluster.Node) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(startingNodes)
 	for _, n := range nodes {
@@ -64,7 +64,7 @@ func (c *scaleCluster) start(ctx context.Context, nodes ...*fleet.Node) error {
 }
 
 // runningWorkers returns the workers that have a process.
-func (c *scaleCluster) runningWorkers() (workers []*fleet.Node) {
+func (c *scaleCluster) runningWorkers() (workers []*localcluster.Node) {
 	for _, n := range c.Workers() {
 		if n.PID() != 0 {
 			workers = append(workers, n)
@@ -76,7 +76,7 @@ func (c *scaleCluster) runningWorkers() (workers []*fleet.Node) {
 // settle waits until no node has been busy for three pauses in a row. A node that never
 // becomes idle ends the wait after six windows; its load then shows in the idle cost.
 func (c *scaleCluster) settle(ctx context.Context) error {
-	used, quiet, began := map[*fleet.Node]time.Duration{}, 0, time.Now()
+	used, quiet, began := map[*localcluster.Node]time.Duration{}, 0, time.Now()
 	return poll.Until(ctx, c.pause(), func() (bool, error) {
 		quiet++
 		for _, n := range append(c.runningWorkers(), c.Master()) {
@@ -130,7 +130,7 @@ func (c *scaleCluster) measureIdle(ctx context.Context) (err error) {
 }
 
 // change makes change number i at the master. The returned function waits until a worker has it.
-type change func(ctx context.Context, i int) (await func(*fleet.Node) error, err error)
+type change func(ctx context.Context, i int) (await func(*localcluster.Node) error, err error)
 
 // series makes one change at a time for a window. It returns the master's average cost of a
 // change beyond the idle cost; cost.seconds is the median time until all workers have it.
@@ -165,7 +165,7 @@ func (c *scaleCluster) series(ctx context.Context, apply change) (cost, error) {
 
 // awaitWorkers waits until all workers have a change. It asks them together, because on a busy
 // machine the questions take longer than the change.
-func (c *scaleCluster) awaitWorkers(await func(*fleet.Node) error) error {
+func (c *scaleCluster) awaitWorkers(await func(*localcluster.Node) error) error {
 	var g errgroup.Group
 	for _, n := range c.runningWorkers() {
 		g.Go(func() error {
@@ -179,7 +179,7 @@ func (c *scaleCluster) awaitWorkers(await func(*fleet.Node) error) error {
 }
 
 // enrolAt enrols a new agent at a node. The returned function waits until a worker has it.
-func (c *scaleCluster) enrolAt(ctx context.Context, n *fleet.Node) (await func(*fleet.Node) error, err error) {
+func (c *scaleCluster) enrolAt(ctx context.Context, n *localcluster.Node) (await func(*localcluster.Node) error, err error) {
 	port, err := enrolport.NewClient(enrolport.ClientConfig{Address: n.EnrolAddress(), Timeout: exchangeTime})
 	if err != nil {
 		return nil, err
@@ -190,8 +190,8 @@ func (c *scaleCluster) enrolAt(ctx context.Context, n *fleet.Node) (await func(*
 }
 
 // awaitAnswer returns a function that waits until a node's database answers a query with want.
-func awaitAnswer(ctx context.Context, query, want string) func(*fleet.Node) error {
-	return func(n *fleet.Node) error {
+func awaitAnswer(ctx context.Context, query, want string) func(*localcluster.Node) error {
+	return func(n *localcluster.Node) error {
 		ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 		defer cancel()
 		conn, err := wdb.ConnectHome(ctx, n.Home)
@@ -213,7 +213,7 @@ func awaitAnswer(ctx context.Context, query, want string) func(*fleet.Node) erro
 
 // metric returns the value of a node's metric without labels. It retries while the node is
 // too busy to answer.
-func metric(ctx context.Context, n *fleet.Node, name string) (float64, error) {
+func metric(ctx context.Context, n *localcluster.Node, name string) (float64, error) {
 	var page []byte
 	err := awaitSuccess(ctx, func(ctx context.Context) (err error) {
 		page, err = n.Get(ctx, "/metrics")

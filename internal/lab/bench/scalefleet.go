@@ -15,15 +15,15 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
 // seeded returns the options of a cluster with an API whose nodes have b.count agents.
 // The node with the name except starts empty.
-func (b *scaleBench) seeded(ctx context.Context, except string) (fleet.Options, error) {
+func (b *scaleBench) seeded(ctx context.Context, except string) (localcluster.Options, error) {
 	seed, err := b.seed(ctx, b.count)
-	return fleet.Options{API: true, Prepare: func(n *fleet.Node) error {
+	return localcluster.Options{API: true, Prepare: func(n *localcluster.Node) error {
 		if n.Name == except {
 			return nil
 		}
@@ -127,7 +127,7 @@ func treeSize(dir string) (size int64, err error) {
 }
 
 func (c *scaleCluster) apiConfig() client.Config {
-	return client.Config{URL: c.Master().APIURL(), CAFile: c.Master().APICertificate(), User: fleet.APIUser, Password: c.APIPassword()}
+	return client.Config{URL: c.Master().APIURL(), CAFile: c.Master().APICertificate(), User: localcluster.APIUser, Password: c.APIPassword()}
 }
 
 // singleChanges measures a series of enrolments, of removals and of changes of group.
@@ -137,8 +137,10 @@ func (c *scaleCluster) singleChanges(ctx context.Context, kind string) error {
 		return err
 	}
 	defer api.Close()
-	enrol := func(ctx context.Context, _ int) (func(*fleet.Node) error, error) { return c.enrolAt(ctx, c.Master()) }
-	remove := func(ctx context.Context, i int) (func(*fleet.Node) error, error) {
+	enrol := func(ctx context.Context, _ int) (func(*localcluster.Node) error, error) {
+		return c.enrolAt(ctx, c.Master())
+	}
+	remove := func(ctx context.Context, i int) (func(*localcluster.Node) error, error) {
 		id := c.count/2 + i
 		answer, err := api.DeleteAgents(ctx, &client.DeleteAgentsParams{
 			AgentsList: []string{agent.ID(id).String()}, Status: []string{"all"}, OlderThan: "0s", WaitForComplete: true,
@@ -148,7 +150,7 @@ func (c *scaleCluster) singleChanges(ctx context.Context, kind string) error {
 		}
 		return awaitAnswer(ctx, fmt.Sprintf("select-agent-name %d", id), "[]"), client.Failure(answer.Data.FailedItems)
 	}
-	move := func(ctx context.Context, i int) (func(*fleet.Node) error, error) {
+	move := func(ctx context.Context, i int) (func(*localcluster.Node) error, error) {
 		id, group := i+1, seedGroup(i+2)
 		answer, err := api.AddAgentToGroup(ctx, agent.ID(id).String(), group, &client.AddAgentToGroupParams{ForceSingleGroup: true, WaitForComplete: true})
 		if err != nil {
@@ -180,7 +182,7 @@ func (c *scaleCluster) singleChanges(ctx context.Context, kind string) error {
 
 // summary measures the median time of a request for the counts of agents.
 func (c *scaleCluster) summary(ctx context.Context) error {
-	return withAPI(ctx, c.apiConfig(), func(api *fleet.APIClient) error {
+	return withAPI(ctx, c.apiConfig(), func(api *localcluster.APIClient) error {
 		var took Samples
 		for range 11 {
 			began := time.Now()
@@ -225,7 +227,7 @@ func (c *scaleCluster) restart(ctx context.Context) error {
 }
 
 // awaitEnrolment tries to enrol an agent at a node until it succeeds.
-func (c *scaleCluster) awaitEnrolment(ctx context.Context, n *fleet.Node) (last error) {
+func (c *scaleCluster) awaitEnrolment(ctx context.Context, n *localcluster.Node) (last error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTime)
 	defer cancel()
 	_ = poll.UntilTrue(ctx, 50*time.Millisecond, func() bool { // on a timeout, last is the more useful error
@@ -284,14 +286,16 @@ func (b *scaleBench) manyWorkers(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o := fleet.Options{Workers: b.count, Prepare: func(n *fleet.Node) error {
+	o := localcluster.Options{Workers: b.count, Prepare: func(n *localcluster.Node) error {
 		if err := copySeed(seed, n); err != nil || n.Role == "master" {
 			return err
 		}
 		return rewrite(filepath.Join(n.Home, layout.Settings), strings.NewReplacer(`#analysis: "embedded"`, "analysis: external"))
 	}}
 	return b.withCluster(ctx, o, func(ctx context.Context, c *scaleCluster) error {
-		each, err := c.startSeries(ctx, func(ctx context.Context, _ int) (func(*fleet.Node) error, error) { return c.enrolAt(ctx, c.Master()) })
+		each, err := c.startSeries(ctx, func(ctx context.Context, _ int) (func(*localcluster.Node) error, error) {
+			return c.enrolAt(ctx, c.Master())
+		})
 		if err != nil {
 			return err
 		}
@@ -316,12 +320,12 @@ func (c *scaleCluster) startSeries(ctx context.Context, apply change) (cost, err
 // manyGroups measures changes of one agent.conf at a master with two workers.
 func (b *scaleBench) manyGroups(ctx context.Context) error {
 	name := func(i int) string { return fmt.Sprintf("group-%d", i%b.count) }
-	o := fleet.Options{Workers: 2, Prepare: func(n *fleet.Node) error { return makeGroups(n.Home, b.count, name) }}
+	o := localcluster.Options{Workers: 2, Prepare: func(n *localcluster.Node) error { return makeGroups(n.Home, b.count, name) }}
 	return b.withCluster(ctx, o, func(ctx context.Context, c *scaleCluster) error {
-		each, err := c.startSeries(ctx, func(ctx context.Context, i int) (func(*fleet.Node) error, error) {
+		each, err := c.startSeries(ctx, func(ctx context.Context, i int) (func(*localcluster.Node) error, error) {
 			dir := filepath.Join(layout.SharedDir, name(i))
 			content := fmt.Appendf(nil, "<agent_config>\n<!-- change %d -->\n</agent_config>\n", i)
-			return func(n *fleet.Node) error {
+			return func(n *localcluster.Node) error {
 				return poll.UntilTrue(ctx, arrivalInterval, func() bool {
 					merged, err := os.ReadFile(filepath.Join(n.Home, dir, layout.MergedName))
 					return err == nil && bytes.Contains(merged, content)

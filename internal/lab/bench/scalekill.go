@@ -20,7 +20,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -43,7 +43,7 @@ func (b *scaleBench) kills(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o := fleet.Options{Prepare: func(n *fleet.Node) error { return install(n.Home, "", keys) }}
+	o := localcluster.Options{Prepare: func(n *localcluster.Node) error { return install(n.Home, "", keys) }}
 	for range b.count {
 		if err := b.withCluster(ctx, o, func(ctx context.Context, c *scaleCluster) error { return c.kill(ctx, keys, messages, &sum) }); err != nil {
 			return err
@@ -120,7 +120,7 @@ func (c *scaleCluster) kill(ctx context.Context, keys []agent.Key, messages [][]
 
 // floodAndFreeze sends events for the duration d. It then stops the node with SIGSTOP, and
 // finds out from the kernel how many events the node has read.
-func floodAndFreeze(ctx context.Context, n *fleet.Node, floods []*flood, d time.Duration) error {
+func floodAndFreeze(ctx context.Context, n *localcluster.Node, floods []*flood, d time.Duration) error {
 	var sending sync.WaitGroup
 	errs := make([]error, len(floods))
 	for i, f := range floods {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ScaleReport is the result of Scale.
@@ -85,7 +85,7 @@ func (r *ScaleReport) OK() bool {
 func (r *ScaleReport) Table(width int) string {
 	columns := tableColumns(2, "measurement", "size", "goal")
 	for _, program := range r.Programs {
-		columns = append(columns, screen.Column{Title: programName(program), Right: true}, screen.Column{})
+		columns = append(columns, terminal.Column{Title: programName(program), Right: true}, terminal.Column{})
 	}
 	var rows [][]string
 	for _, f := range r.Figures {
@@ -105,7 +105,7 @@ func (r *ScaleReport) Table(width int) string {
 		copy(rows[at][3+2*slices.Index(r.Programs, f.Program):], []string{f.format(f.Value), f.Result})
 	}
 	var text strings.Builder
-	text.WriteString(screen.Table(columns, rows, width))
+	text.WriteString(terminal.Table(columns, rows, width))
 	for _, u := range r.Unmeasured {
 		fmt.Fprintf(&text, "Not measured: %s: %s\n", u.Cluster, u.Reason)
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/lifecycle"
@@ -41,7 +41,7 @@ const (
 // scanBench is the state of one call of Vulnerabilities.
 type scanBench struct {
 	o       ScanOptions
-	cluster *fleet.Fleet
+	cluster *localcluster.Fleet
 	call    fleetapi.Caller
 	report  ScanReport
 
@@ -55,10 +55,10 @@ type scanBench struct {
 func Vulnerabilities(ctx context.Context, o ScanOptions) (*ScanReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	b := &scanBench{o: o, report: ScanReport{Machine: thisMachine(), Agents: o.Agents}}
-	return &b.report, withFleet(ctx, fleet.Options{Workers: 1, Dir: o.Dir}, b.run)
+	return &b.report, withFleet(ctx, localcluster.Options{Workers: 1, Dir: o.Dir}, b.run)
 }
 
-func (b *scanBench) run(ctx context.Context, cluster *fleet.Fleet) error {
+func (b *scanBench) run(ctx context.Context, cluster *localcluster.Fleet) error {
 	b.cluster = cluster
 	b.call = ctl.New(cluster.Master().Home).Fleet
 	for _, step := range []struct {

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/lifecycle"
 )
@@ -28,7 +28,7 @@ type scanStatus struct {
 	} `json:"vulnerability_scans"`
 }
 
-func readScanStatus(ctx context.Context, n *fleet.Node) (s scanStatus, err error) {
+func readScanStatus(ctx context.Context, n *localcluster.Node) (s scanStatus, err error) {
 	text, err := n.Get(ctx, "/status")
 	if err != nil {
 		return s, err
@@ -38,7 +38,7 @@ func readScanStatus(ctx context.Context, n *fleet.Node) (s scanStatus, err error
 }
 
 // awaitScans waits until the nodes have applied the master's feeds.
-func (b *scanBench) awaitScans(ctx context.Context, nodes ...*fleet.Node) error {
+func (b *scanBench) awaitScans(ctx context.Context, nodes ...*localcluster.Node) error {
 	master, err := readScanStatus(ctx, b.cluster.Master())
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (b *scanBench) awaitScans(ctx context.Context, nodes ...*fleet.Node) error 
 	return nil
 }
 
-func importFeed(ctx context.Context, n *fleet.Node, path string) (FeedImport, error) {
+func importFeed(ctx context.Context, n *localcluster.Node, path string) (FeedImport, error) {
 	size, err := unpackedSize(path)
 	if err != nil {
 		return FeedImport{}, err
@@ -98,7 +98,7 @@ func (b *scanBench) measureLargeImport(ctx context.Context) error {
 	if err := large.write(ctx, path); err != nil {
 		return err
 	}
-	return withFleet(ctx, fleet.Options{}, func(ctx context.Context, other *fleet.Fleet) (err error) {
+	return withFleet(ctx, localcluster.Options{}, func(ctx context.Context, other *localcluster.Fleet) (err error) {
 		if err := other.Start(ctx, nil); err != nil {
 			return err
 		}

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -121,8 +121,8 @@ func (h hostImage) write(ctx context.Context, dir string, id int) error {
 func hostFile(dir string, id int) string { return filepath.Join(dir, agent.ID(id).String()+".db") }
 
 // seedHosts spreads agents with inventories evenly over stopped nodes.
-func seedHosts(ctx context.Context, nodes []*fleet.Node, agents int) error {
-	nodeOf := func(id int) *fleet.Node { return nodes[id%len(nodes)] }
+func seedHosts(ctx context.Context, nodes []*localcluster.Node, agents int) error {
+	nodeOf := func(id int) *localcluster.Node { return nodes[id%len(nodes)] }
 	for _, n := range nodes {
 		if err := registerHosts(ctx, n, agents, nodeOf); err != nil {
 			return err
@@ -142,7 +142,7 @@ func seedHosts(ctx context.Context, nodes []*fleet.Node, agents int) error {
 	return nil
 }
 
-func registerHosts(ctx context.Context, n *fleet.Node, agents int, nodeOf func(id int) *fleet.Node) error {
+func registerHosts(ctx context.Context, n *localcluster.Node, agents int, nodeOf func(id int) *localcluster.Node) error {
 	if err := makeGroups(n.Home, seedGroups, seedGroup); err != nil {
 		return err
 	}

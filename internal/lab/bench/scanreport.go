@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ScanReport is the result of Vulnerabilities.
@@ -59,17 +59,17 @@ type QuestionTime struct {
 func (s ScanStep) row(name string) []string {
 	return []string{
 		name, fmt.Sprintf("%.1fs", s.Seconds), fmt.Sprintf("%.2fs", s.CPU.Master/1e6), fmt.Sprintf("%.2fs", s.CPU.Worker/1e6),
-		screen.Size(s.MasterRSS), screen.Size(s.WorkerRSS),
+		terminal.Size(s.MasterRSS), terminal.Size(s.WorkerRSS),
 	}
 }
 
 func (i FeedImport) row(name string) []string {
 	return []string{
 		name,
-		screen.Size(i.Unpacked),
+		terminal.Size(i.Unpacked),
 		fmt.Sprintf("%.1fs", i.Seconds),
 		fmt.Sprintf("%.2fs", i.CPU/1e6),
-		screen.Size(i.PeakRSS),
+		terminal.Size(i.PeakRSS),
 	}
 }
 
@@ -86,18 +86,18 @@ func (r *ScanReport) compared(rate Figure) string {
 func (r *ScanReport) Table(width int) string {
 	title := fmt.Sprintf("%d agents of %d packages", r.Agents, hostPackages)
 	stepColumns := tableColumns(1, title, "time", "CPU: master", "worker", "peak memory: master", "worker")
-	steps := screen.Table(stepColumns, [][]string{
+	steps := terminal.Table(stepColumns, [][]string{
 		r.Idle.row("idle, scanning off"),
 		r.Reading.row("first reading"),
 		r.FirstFeed.row("first feed, with its import"),
 		r.NewFeed.row("new feed, with its import"),
 		r.Answers.row("20 questions"),
 	}, width)
-	imports := screen.Table(tableColumns(1, "the command import", "unpacked", "time", "CPU", "peak memory"), [][]string{
+	imports := terminal.Table(tableColumns(1, "the command import", "unpacked", "time", "CPU", "peak memory"), [][]string{
 		r.Import.row("the feed"),
 		r.LargeImport.row("ten times the made-up feed"),
 	}, width)
-	questions := screen.Table(tableColumns(1, "question", "first", "repeated"), [][]string{
+	questions := terminal.Table(tableColumns(1, "question", "first", "repeated"), [][]string{
 		r.Screen.row("what to upgrade"),
 		r.Package.row("who has this package"),
 		r.PackageOff.row("the same, scanning off"),
@@ -107,5 +107,5 @@ func (r *ScanReport) Table(width int) string {
 			r.Updates, r.Findings.Fixable, r.Findings.Unfixed) +
 		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, %s during an import, and %s during the scans.\n",
 			r.Alone.Median, r.compared(r.WithImport), r.compared(r.WithFeed)) +
-		fmt.Sprintf("The scans lasted for the whole load in %d of %s.\n", r.Outlasted, screen.Plural(r.WithFeed.Samples, "turn"))
+		fmt.Sprintf("The scans lasted for the whole load in %d of %s.\n", r.Outlasted, terminal.Plural(r.WithFeed.Samples, "turn"))
 }

@@ -14,10 +14,10 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/alertapi"
-	"testudo/internal/installation/fault"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // SearchOptions configures Search.
@@ -73,7 +73,7 @@ var (
 
 // searchBench is the state of one call of Search.
 type searchBench struct {
-	node    *fleet.Node
+	node    *localcluster.Node
 	history searchHistory
 }
 
@@ -183,7 +183,7 @@ func (b *searchBench) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer)
 		a.Outcome, err = result.Decode(text, result.Limits{})
 	}
 	if err != nil {
-		a.Err = fault.From(err)
+		a.Err = errcode.From(err)
 	}
 	return a
 }
@@ -224,7 +224,7 @@ func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][
 }
 
 // waitUntilIdle waits for a node to end its work in the background, such as indexing or cancelled searches.
-func waitUntilIdle(ctx context.Context, n *fleet.Node) error {
+func waitUntilIdle(ctx context.Context, n *localcluster.Node) error {
 	const interval = 500 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -255,10 +255,10 @@ func (r *SearchReport) Table(width int) string {
 	for _, s := range timedSearches {
 		add(s.name, func(run *SearchRun) string { return fmt.Sprintf("%.0fms", run.MS[s.name].Median) })
 	}
-	add("peak memory", func(run *SearchRun) string { return screen.Size(run.PeakRSS) })
+	add("peak memory", func(run *SearchRun) string { return terminal.Size(run.PeakRSS) })
 	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })
 	add("index, bytes an alert", func(run *SearchRun) string { return fmt.Sprintf("%.0f", run.IndexBytes) })
-	return screen.Table(tableColumns(1, slices.Concat(titles, rows[0][1:])...), rows[1:], width) +
+	return terminal.Table(tableColumns(1, slices.Concat(titles, rows[0][1:])...), rows[1:], width) +
 		fmt.Sprintf("Alerts have %d bytes on average, and come from %d agents. Every count was checked.\n", r.AlertBytes, searchAgents) +
 		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, and %.0f during scans (%+.0f%%).\n",
 			r.Alone.Median, r.WithScans.Median, 100*(r.WithScans.Median/r.Alone.Median-1))

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -35,12 +35,12 @@ func allowBulkSQL() *strings.Replacer {
 
 func seedGroup(i int) string { return fmt.Sprintf("bench-%02d", i%seedGroups) }
 
-// seedAgents returns a fleet.Options.Prepare that gives all nodes the same agents:
+// seedAgents returns a localcluster.Options.Prepare that gives all nodes the same agents:
 // keys, groups and database rows. It generates them for the master and copies them to
 // the workers.
-func seedAgents(ctx context.Context, agents int) func(*fleet.Node) error {
+func seedAgents(ctx context.Context, agents int) func(*localcluster.Node) error {
 	var master string
-	return func(n *fleet.Node) error {
+	return func(n *localcluster.Node) error {
 		if err := seedSettings(n.Home); err != nil {
 			return err
 		}
@@ -58,8 +58,8 @@ func seedAgents(ctx context.Context, agents int) func(*fleet.Node) error {
 
 // withFleet creates a cluster, passes it to run without starting it, and then removes
 // it.
-func withFleet(ctx context.Context, o fleet.Options, run func(context.Context, *fleet.Fleet) error) error {
-	f, err := fleet.New(ctx, o)
+func withFleet(ctx context.Context, o localcluster.Options, run func(context.Context, *localcluster.Fleet) error) error {
+	f, err := localcluster.New(ctx, o)
 	if err != nil {
 		return err
 	}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/unixsock"
 )
@@ -98,9 +98,9 @@ func (t *storeTarget) awaitAgents(ctx context.Context) error {
 }
 
 // usage returns the sum of the processes' CPU time and peak memory.
-func (t *storeTarget) usage() (sum fleet.Usage, err error) {
+func (t *storeTarget) usage() (sum localcluster.Usage, err error) {
 	for _, pid := range t.pids {
-		u, err := fleet.UsageOf(pid)
+		u, err := localcluster.UsageOf(pid)
 		if err != nil {
 			return sum, err
 		}

@@ -5,24 +5,24 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // tableColumns returns columns with the given titles. The argument text is the number of
 // leading text columns, which are left-aligned. The remaining columns hold numbers and are
 // right-aligned.
-func tableColumns(text int, titles ...string) []screen.Column {
-	columns := make([]screen.Column, len(titles))
+func tableColumns(text int, titles ...string) []terminal.Column {
+	columns := make([]terminal.Column, len(titles))
 	for i, title := range titles {
-		columns[i] = screen.Column{Title: title, Right: i >= text}
+		columns[i] = terminal.Column{Title: title, Right: i >= text}
 	}
 	return columns
 }
 
 // Table formats the report as a text table of the given width.
 func (r *Report) Table(width int) string {
-	columns := figureColumns(fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, screen.Size(r.Size), r.Workers, r.Runs))
+	columns := figureColumns(fmt.Sprintf("%d files of %s, %d workers, %d runs", r.Files, terminal.Size(r.Size), r.Workers, r.Runs))
 	row := func(name string, f Figure) []string { return figureRow(name, f, "s") }
 	rows := [][]string{
 		row("machine's limit (one TCP connection, files written, one sync)", r.Limit),
@@ -34,10 +34,10 @@ func (r *Report) Table(width int) string {
 		row("first sync, CPU of a worker", r.Worker.SyncCPU),
 		row("unchanged round, CPU of the master per worker", r.Master.RoundCPU),
 		row("unchanged round, CPU of a worker", r.Worker.RoundCPU),
-		{"peak memory of the master", screen.Size(r.Master.PeakRSS), "", ""},
-		{"peak memory of a worker", screen.Size(r.Worker.PeakRSS), "", ""},
+		{"peak memory of the master", terminal.Size(r.Master.PeakRSS), "", ""},
+		{"peak memory of a worker", terminal.Size(r.Worker.PeakRSS), "", ""},
 	}
-	return screen.Table(columns, rows, width)
+	return terminal.Table(columns, rows, width)
 }
 
 // Table formats the report as text, with one table for each part of the benchmark.
@@ -64,7 +64,7 @@ func (r *AgentReport) Table(width int) string {
 	return strings.Join(tables, "\n")
 }
 
-func figureColumns(title string) []screen.Column {
+func figureColumns(title string) []terminal.Column {
 	return tableColumns(1, title, "median", "p99", "samples")
 }
 
@@ -76,26 +76,26 @@ func figureRow(name string, f Figure, unit string) []string {
 }
 
 func (e *ExchangeReport) table(title string, width int) string {
-	return screen.Table(figureColumns(title), [][]string{
+	return terminal.Table(figureColumns(title), [][]string{
 		figureRow("from commit until visible and confirmed", e.Wall, "s"),
 		figureRow("the exchange, as the nodes log it", e.Logged, "s"),
 		figureRow("CPU of the master", e.MasterCPU, "s"),
 		figureRow("CPU of a worker", e.WorkerCPU, "s"),
-		{"peak memory of the master, start and first report", screen.Size(e.FirstMasterPeak), "", ""},
-		{"peak memory of a worker, start and first report", screen.Size(e.FirstWorkerPeak), "", ""},
-		{"peak memory of the master, exchanges", screen.Size(e.MasterPeak), "", ""},
-		{"peak memory of a worker, exchanges", screen.Size(e.WorkerPeak), "", ""},
+		{"peak memory of the master, start and first report", terminal.Size(e.FirstMasterPeak), "", ""},
+		{"peak memory of a worker, start and first report", terminal.Size(e.FirstWorkerPeak), "", ""},
+		{"peak memory of the master, exchanges", terminal.Size(e.MasterPeak), "", ""},
+		{"peak memory of a worker, exchanges", terminal.Size(e.WorkerPeak), "", ""},
 	}, width)
 }
 
 func (r *RateReport) table(agents int, width int) string {
-	return screen.Table(figureColumns(fmt.Sprintf("keep-alives of %d agents for %.0f s", agents, r.Seconds)), [][]string{
+	return terminal.Table(figureColumns(fmt.Sprintf("keep-alives of %d agents for %.0f s", agents, r.Seconds)), [][]string{
 		{"keep-alives a second", fmt.Sprintf("%.0f", r.Achieved), "", ""},
 		{"  target rate", fmt.Sprintf("%.0f", r.Asked), "", ""},
 		figureRow("latency of a keep-alive", r.WriteMS, "ms"),
 		figureRow("a concurrent read", r.ReadMS, "ms"),
 		{"CPU of the node per second", fmt.Sprintf("%.2fs", r.CPU), "", ""},
-		{"peak memory of the node", screen.Size(r.PeakRSS), "", ""},
+		{"peak memory of the node", terminal.Size(r.PeakRSS), "", ""},
 	}, width)
 }
 
@@ -105,8 +105,8 @@ func (q *QueryReport) table(width int) string {
 	for _, each := range q.Queries {
 		rows = append(rows, figureRow(each.Query, each.MS, "ms"))
 	}
-	rows = append(rows, []string{"peak memory of the node", screen.Size(q.PeakRSS), "", ""})
-	return screen.Table(figureColumns(fmt.Sprintf("queries of %d agents", q.Agents)), rows, width)
+	rows = append(rows, []string{"peak memory of the node", terminal.Size(q.PeakRSS), "", ""})
+	return terminal.Table(figureColumns(fmt.Sprintf("queries of %d agents", q.Agents)), rows, width)
 }
 
 // Table formats the report as text tables of the given width.
@@ -120,12 +120,12 @@ func (r *DAPIReport) Table(width int) string {
 		text += "\n" + callTable(fmt.Sprintf("with %d calls pending to a stopped node", frozenCalls), r.Frozen, width)
 	}
 	if l := r.Large; l != nil {
-		text += "\n" + screen.Table(tableColumns(1, "one large answer through a worker", ""), [][]string{
-			{"bytes", screen.Size(int64(l.Bytes))},
+		text += "\n" + terminal.Table(tableColumns(1, "one large answer through a worker", ""), [][]string{
+			{"bytes", terminal.Size(int64(l.Bytes))},
 			{"time", fmt.Sprintf("%.2fs", l.Seconds)},
 			{"CPU of master, worker, client", fmt.Sprintf("%.2fs, %.2fs, %.2fs", l.CPU.Master/1e6, l.CPU.Worker/1e6, l.CPU.Client/1e6)},
-			{"memory of the master, before and peak", screen.Size(l.MasterBase) + ", " + screen.Size(l.MasterPeak)},
-			{"memory of the worker, before and peak", screen.Size(l.WorkerBase) + ", " + screen.Size(l.WorkerPeak)},
+			{"memory of the master, before and peak", terminal.Size(l.MasterBase) + ", " + terminal.Size(l.MasterPeak)},
+			{"memory of the worker, before and peak", terminal.Size(l.WorkerBase) + ", " + terminal.Size(l.WorkerPeak)},
 		}, width)
 	}
 	return text
@@ -139,11 +139,11 @@ func (r *APIReport) Table(width int) string {
 	}
 	text := callTable(title, r.Calls, width)
 	if p := r.Paging; p != nil {
-		text += "\n" + screen.Table(tableColumns(1, fmt.Sprintf("%d clients page through all agents at a worker", p.Clients), ""), [][]string{
+		text += "\n" + terminal.Table(tableColumns(1, fmt.Sprintf("%d clients page through all agents at a worker", p.Clients), ""), [][]string{
 			{"pages", fmt.Sprint(p.Pages)},
 			{"time", fmt.Sprintf("%.2fs", p.Seconds)},
-			{"memory of the master, before and peak", screen.Size(p.MasterBase) + ", " + screen.Size(p.MasterPeak)},
-			{"memory of a worker, before and peak", screen.Size(p.WorkerBase) + ", " + screen.Size(p.WorkerPeak)},
+			{"memory of the master, before and peak", terminal.Size(p.MasterBase) + ", " + terminal.Size(p.MasterPeak)},
+			{"memory of a worker, before and peak", terminal.Size(p.WorkerBase) + ", " + terminal.Size(p.WorkerPeak)},
 		}, width)
 	}
 	return text
@@ -168,7 +168,7 @@ func callTable(title string, calls []CallReport, width int) string {
 			fmt.Sprintf("%.2fms", c.MS.Median), fmt.Sprintf("%.2fms", c.MS.P99),
 		}, c.CPU.cells()...))
 	}
-	return screen.Table(columns, rows, width) + failed.String()
+	return terminal.Table(columns, rows, width) + failed.String()
 }
 
 // Table formats the report as a text table, followed by the baseline and any failures.
@@ -189,7 +189,7 @@ func (r *EnrolReport) Table(width int) string {
 			fmt.Fprintf(&failed, "%s, %s: %d times %s\n", run.Where, run.load(), run.Failures[text], text)
 		}
 	}
-	return screen.Table(columns, rows, width) +
+	return terminal.Table(columns, rows, width) +
 		fmt.Sprintf("Appending and syncing a line takes %.2f ms (p99 %.2f ms) here. \"TLS alone\" has both ends in one process.\n", r.Sync.Median, r.Sync.P99) +
 		failed.String()
 }
@@ -210,10 +210,10 @@ func (r *EventReport) Table(width int) string {
 		rows = append(rows, []string{
 			run.Where, load, fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprint(run.Lost),
 			fmt.Sprintf("%.0f%%", 100*float64(run.Alerts)/float64(max(run.Sent, 1))),
-			fmt.Sprintf("%.1fus", run.CPU), fmt.Sprintf("%.1fus", run.ClientCPU), screen.Size(run.PeakRSS), median, p99,
+			fmt.Sprintf("%.1fus", run.CPU), fmt.Sprintf("%.1fus", run.ClientCPU), terminal.Size(run.PeakRSS), median, p99,
 		})
 	}
-	return screen.Table(columns, rows, width)
+	return terminal.Table(columns, rows, width)
 }
 
 // Table formats the report as text: one table for the events and one for the idle
@@ -223,8 +223,8 @@ func (r *LineReport) Table(width int) string {
 	text := events.Table(width)
 	if i := r.Idle; i != nil {
 		columns := tableColumns(0, "idle agents", "memory each", "CPU a keep-alive", "of one processor", "answered after", "p99")
-		text += "\n" + screen.Table(columns, [][]string{{
-			fmt.Sprint(i.Connections), screen.Size(i.Memory), fmt.Sprintf("%.0fus", i.CPU), fmt.Sprintf("%.1f%%", 100*i.Share),
+		text += "\n" + terminal.Table(columns, [][]string{{
+			fmt.Sprint(i.Connections), terminal.Size(i.Memory), fmt.Sprintf("%.0fus", i.CPU), fmt.Sprintf("%.1f%%", 100*i.Share),
 			fmt.Sprintf("%.1fms", i.Acks.P50), fmt.Sprintf("%.1fms", i.Acks.P99),
 		}}, width)
 	}
@@ -237,10 +237,10 @@ func (r *IndexerReport) Table(width int) string {
 	for i, run := range r.Runs {
 		rows[i] = []string{
 			map[bool]string{false: "plain", true: "compressed"}[run.Compressed], fmt.Sprint(run.Alerts),
-			fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprintf("%.1fus", run.CPU), screen.Size(run.PeakRSS),
+			fmt.Sprintf("%.0f", run.PerSecond), fmt.Sprintf("%.1fus", run.CPU), terminal.Size(run.PeakRSS),
 		}
 	}
-	return screen.Table(tableColumns(1, "backlog", "alerts", "a second", "CPU an alert", "peak memory"), rows, width) +
+	return terminal.Table(tableColumns(1, "backlog", "alerts", "a second", "CPU an alert", "peak memory"), rows, width) +
 		fmt.Sprintf("Alerts have %d bytes on average, and each arrived once.\n", r.AlertBytes) +
 		fmt.Sprintf("Under a steady load, an alert is acknowledged after %.0f ms (p99 %.0f ms).\n", r.MS.Median, r.MS.P99)
 }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/tcpport"
 	"testudo/internal/platform/unixsock"
@@ -213,10 +213,10 @@ func (w *wazuhCopy) finishDay(ctx context.Context) (time.Duration, error) {
 	if time.Now().After(z.midnight) {
 		return 0, errMidnight
 	}
-	before, beforeErr := fleet.UsageOf(pid)
+	before, beforeErr := localcluster.UsageOf(pid)
 	if err := (dayFiles{w.home, z}).awaitFinished(ctx, pid); err != nil {
 		return 0, err
 	}
-	after, afterErr := fleet.UsageOf(pid)
+	after, afterErr := localcluster.UsageOf(pid)
 	return after.CPU - before.CPU, errors.Join(beforeErr, afterErr)
 }

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/result"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/stats"
 )
 
@@ -93,7 +93,7 @@ func checkRestarted(answer []byte, agent string) error {
 
 // tracePath reconstructs a request's path from the nodes' /status pages: from the
 // worker that received it, through the master, to the agent's worker.
-func (s *show) tracePath(ctx context.Context, asked, owner *fleet.Node, size int64) ([]Hop, error) {
+func (s *show) tracePath(ctx context.Context, asked, owner *localcluster.Node, size int64) ([]Hop, error) {
 	master := s.fleet.Master()
 	relayed, err := findRecord(ctx, asked, func(r dapi.Record) bool {
 		return r.From == asked.Name && int64(r.Bytes) == size && len(r.Hops) == 1
@@ -120,7 +120,7 @@ func (s *show) tracePath(ctx context.Context, asked, owner *fleet.Node, size int
 
 // findRecord returns the newest request on a node's /status page for which matches is
 // true.
-func findRecord(ctx context.Context, n *fleet.Node, matches func(dapi.Record) bool) (dapi.Record, error) {
+func findRecord(ctx context.Context, n *localcluster.Node, matches func(dapi.Record) bool) (dapi.Record, error) {
 	page, err := n.Get(ctx, "/status")
 	if err != nil {
 		return dapi.Record{}, err

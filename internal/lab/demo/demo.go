@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/stats"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -29,7 +29,7 @@ const (
 
 // Options configures Run.
 type Options struct {
-	Screen  *screen.Screen
+	Screen  *terminal.Screen
 	Workers int    // number of nodes besides the master, at least 2
 	Verbose bool   // print details, and the tour
 	Once    bool   // stop at the end; the tour then always runs, for a complete Result
@@ -65,8 +65,8 @@ type Result struct {
 // show is the state of one run of the demo.
 type show struct {
 	o      Options
-	out    *screen.Screen
-	fleet  *fleet.Fleet
+	out    *terminal.Screen
+	fleet  *localcluster.Fleet
 	result Result
 	victim *liveAgent   // the agent of the attacked server
 	agents []*liveAgent // all agents
@@ -90,7 +90,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	}()
 	s.out.Linef("1. A cluster of %d nodes starts", o.Workers+1)
 	s.detail("node1 invites the others with 'ctl invite', and each makes its home with 'join'.")
-	s.fleet, err = fleet.New(ctx, fleet.Options{
+	s.fleet, err = localcluster.New(ctx, localcluster.Options{
 		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, ClusterJSON: clusterJSON,
 		Cluster: clusterName, Prepare: s.prepare,
 	})
@@ -160,7 +160,9 @@ func (s *show) perform(ctx context.Context) error {
 func (s *show) start(ctx context.Context) error {
 	s.say("Each node is a process, with its home in %s%s.", s.fleet.Dir(), map[bool]string{true: " (kept)"}[s.o.Keep])
 	began := time.Now()
-	err := s.fleet.Start(ctx, func(n *fleet.Node) { s.detail("%s is ready (process %d, %.0f ms).", n.Name, n.PID(), since(began)) })
+	err := s.fleet.Start(ctx, func(n *localcluster.Node) {
+		s.detail("%s is ready (process %d, %.0f ms).", n.Name, n.PID(), since(began))
+	})
 	if err != nil {
 		return err
 	}
@@ -187,8 +189,8 @@ func (s *show) detail(format string, args ...any) {
 }
 
 // login returns the settings for a client of a node's API.
-func (s *show) login(n *fleet.Node) client.Config {
-	return client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: fleet.APIUser, Password: s.fleet.APIPassword()}
+func (s *show) login(n *localcluster.Node) client.Config {
+	return client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: localcluster.APIUser, Password: s.fleet.APIPassword()}
 }
 
 func since(began time.Time) float64 { return stats.Milliseconds(time.Since(began)) }

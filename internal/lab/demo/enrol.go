@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -44,7 +44,7 @@ func (s *show) enrol(ctx context.Context) error {
 		return err
 	}
 	e := &Enrolled{Agent: key.Text, Node: asked.Name, Answered: since(began)}
-	e.Known, err = awaitEach(ctx, s.fleet.Nodes(), began, func(n *fleet.Node) (found bool, err error) {
+	e.Known, err = awaitEach(ctx, s.fleet.Nodes(), began, func(n *localcluster.Node) (found bool, err error) {
 		_, err = keyadmin.Each(n.Home, func(k agent.Key) { found = found || k.ID == key.ID && k.Secret.Equal(key.Secret) })
 		return found, err
 	})
@@ -58,7 +58,7 @@ func (s *show) enrol(ctx context.Context) error {
 }
 
 // requestKey enrols an agent at a node.
-func requestKey(ctx context.Context, n *fleet.Node, name string) (agent.Key, error) {
+func requestKey(ctx context.Context, n *localcluster.Node, name string) (agent.Key, error) {
 	return enrolport.Enrol(ctx, enrolport.ClientConfig{
 		Address: n.EnrolAddress(),
 		CA:      filepath.Join(n.Home, layout.EnrolCertificate),
@@ -100,7 +100,7 @@ func (s *show) connect(ctx context.Context) error {
 }
 
 // listAgents returns the agents in a node's database, by id.
-func listAgents(ctx context.Context, n *fleet.Node) (map[string]agentreader.Agent, error) {
+func listAgents(ctx context.Context, n *localcluster.Node) (map[string]agentreader.Agent, error) {
 	reader, err := agentreader.OpenSocket(ctx, filepath.Join(n.Home, layout.DatabaseSocket))
 	if err != nil {
 		return nil, err
@@ -115,10 +115,10 @@ func listAgents(ctx context.Context, n *fleet.Node) (map[string]agentreader.Agen
 }
 
 // awaitEach waits until has is true for each node. It returns when that was, counted from began.
-func awaitEach(ctx context.Context, nodes []*fleet.Node, began time.Time, has func(*fleet.Node) (bool, error)) (map[string]float64, error) {
+func awaitEach(ctx context.Context, nodes []*localcluster.Node, began time.Time, has func(*localcluster.Node) (bool, error)) (map[string]float64, error) {
 	times, waiting := map[string]float64{}, slices.Clone(nodes)
 	err := poll.Until(ctx, pollInterval, func() (_ bool, failure error) {
-		waiting = slices.DeleteFunc(waiting, func(n *fleet.Node) bool {
+		waiting = slices.DeleteFunc(waiting, func(n *localcluster.Node) bool {
 			done, err := has(n)
 			if err != nil {
 				failure = err
@@ -142,13 +142,13 @@ type liveAgent struct {
 	line          *fakeagent.Agent
 	key           agent.Key
 	stop          func()
-	nodes         []*fleet.Node
-	node          atomic.Pointer[fleet.Node] // of the latest connection
-	starts, stops atomic.Int64               // connections made and ended
+	nodes         []*localcluster.Node
+	node          atomic.Pointer[localcluster.Node] // of the latest connection
+	starts, stops atomic.Int64                      // connections made and ended
 }
 
 // startAgent runs an agent that tries the node first, and then all others.
-func (s *show) startAgent(ctx context.Context, key agent.Key, first *fleet.Node) (a *liveAgent, err error) {
+func (s *show) startAgent(ctx context.Context, key agent.Key, first *localcluster.Node) (a *liveAgent, err error) {
 	at := slices.Index(s.fleet.Nodes(), first)
 	a = &liveAgent{key: key, nodes: slices.Concat(s.fleet.Nodes()[at:], s.fleet.Nodes()[:at])}
 	c := fakeagent.Config{Key: key, RetryInterval: 100 * time.Millisecond, Retries: 1, Watcher: a}
@@ -166,7 +166,7 @@ func (s *show) startAgent(ctx context.Context, key agent.Key, first *fleet.Node)
 
 // Connected counts a connection.
 func (a *liveAgent) Connected(server fakeagent.Server, _ time.Duration) {
-	a.node.Store(a.nodes[slices.IndexFunc(a.nodes, func(n *fleet.Node) bool { return n.AgentAddress() == server.Address })])
+	a.node.Store(a.nodes[slices.IndexFunc(a.nodes, func(n *localcluster.Node) bool { return n.AgentAddress() == server.Address })])
 	a.starts.Add(1)
 }
 

@@ -13,7 +13,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mockfeed"
 	"testudo/internal/lab/poll"
 )
@@ -44,7 +44,7 @@ const syslogOverrides = `ossec.conf: |
 
 // prepare gives a node the settings that furnish needs. One node takes syslog, at the UDP port with
 // the number of its enrolment port.
-func (s *show) prepare(n *fleet.Node) error {
+func (s *show) prepare(n *localcluster.Node) error {
 	path := filepath.Join(n.Home, layout.Overrides)
 	text, _ := os.ReadFile(path) // only some nodes have the file
 	text = append(text, sourceOverrides...)

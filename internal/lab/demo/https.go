@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 )
 
 // Web describes the demo's use of the HTTP API. It doesn't hold the password.
@@ -27,17 +27,17 @@ const curlFile = "demo.curlrc"
 func (s *show) useAPI(ctx context.Context) error {
 	master, workers := s.fleet.Master(), s.fleet.Workers()
 	first, last := workers[0], workers[len(workers)-1]
-	issuer, err := fleet.NewAPIClient(s.login(first))
+	issuer, err := localcluster.NewAPIClient(s.login(first))
 	if err != nil {
 		return err
 	}
 	defer issuer.Close()
-	other, err := fleet.NewAPIClient(s.login(last))
+	other, err := localcluster.NewAPIClient(s.login(last))
 	if err != nil {
 		return err
 	}
 	defer other.Close()
-	if other.Token, err = issuer.LogIn(ctx, fleet.APIUser, s.fleet.APIPassword()); err != nil {
+	if other.Token, err = issuer.LogIn(ctx, localcluster.APIUser, s.fleet.APIPassword()); err != nil {
 		return err
 	}
 	began := time.Now()
@@ -48,12 +48,12 @@ func (s *show) useAPI(ctx context.Context) error {
 	s.detail("A client logs in at %s over HTTPS. %s accepts its token, and answers in %.2f ms.", first.Name, last.Name, took)
 
 	settings := filepath.Join(master.Home, curlFile)
-	text := fmt.Appendf(nil, "silent\nshow-error\ncacert = %q\nuser = %q\n", master.APICertificate(), fleet.APIUser+":"+s.fleet.APIPassword())
+	text := fmt.Appendf(nil, "silent\nshow-error\ncacert = %q\nuser = %q\n", master.APICertificate(), localcluster.APIUser+":"+s.fleet.APIPassword())
 	if err := os.WriteFile(settings, text, 0o600); err != nil {
 		return err
 	}
 	s.result.Web = &Web{
-		Page: master.APIURL() + "/", User: fleet.APIUser, Answered: took,
+		Page: master.APIURL() + "/", User: localcluster.APIUser, Answered: took,
 		Curl: fmt.Sprintf("curl -K %[1]s -X POST '%[2]s/security/user/authenticate?raw=true' | sed 's/^/Authorization: Bearer /' | "+
 			"curl -K %[1]s -H @- '%[2]s/cluster/nodes?pretty=true'", settings, master.APIURL()),
 	}

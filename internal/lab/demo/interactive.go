@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
@@ -34,7 +34,7 @@ func (s *show) invite() {
 		s.detail("%s", s.result.Web.Curl)
 	}
 	s.out.Linef("\nOr open the page, and accept its self-signed certificate:")
-	s.say("%s/   user %s   password %s", master.APIURL(), fleet.APIUser, s.fleet.APIPassword())
+	s.say("%s/   user %s   password %s", master.APIURL(), localcluster.APIUser, s.fleet.APIPassword())
 }
 
 // shortCommand returns Options.Command, or a link to the program if that is shorter, as after
@@ -65,7 +65,7 @@ func (s *show) keepRunning(ctx context.Context) {
 }
 
 // supervise restarts a node whenever its process exits.
-func (s *show) supervise(ctx context.Context, n *fleet.Node) {
+func (s *show) supervise(ctx context.Context, n *localcluster.Node) {
 	for <-n.Ended(); ctx.Err() == nil; <-n.Ended() { // the nodes also exit when ctx ends
 		s.out.Linef("%s has exited; restarting it in %.0f s.", n.Name, restartAfter.Seconds())
 		if poll.Sleep(ctx, restartAfter) != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/sorted"
 )
 
@@ -74,7 +74,7 @@ func (s *show) killMaster(ctx context.Context) error {
 	return s.bringBack(ctx, old)
 }
 
-func (s *show) bringBack(ctx context.Context, n *fleet.Node) error {
+func (s *show) bringBack(ctx context.Context, n *localcluster.Node) error {
 	began := time.Now()
 	if err := n.Start(); err != nil {
 		return err

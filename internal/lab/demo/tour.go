@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/atomicfile"
 )
 
@@ -30,7 +30,7 @@ func (s *show) change(ctx context.Context) error {
 	if s.o.Verbose {
 		s.out.Linef("\n7. The rest")
 	}
-	hasRule := func(n *fleet.Node) (bool, error) {
+	hasRule := func(n *localcluster.Node) (bool, error) {
 		text, _ := os.ReadFile(filepath.Join(n.Home, ruleFile)) // it is missing at first
 		return string(text) == rule, nil
 	}
@@ -70,7 +70,7 @@ func (s *show) move(ctx context.Context) error {
 		return err
 	}
 	moved.model.Synchronise()
-	if _, err := awaitEach(ctx, []*fleet.Node{s.fleet.Master()}, began, func(n *fleet.Node) (bool, error) {
+	if _, err := awaitEach(ctx, []*localcluster.Node{s.fleet.Master()}, began, func(n *localcluster.Node) (bool, error) {
 		listed, err := listAgents(ctx, n)
 		return listed[old.key.Text].Node == moved.node.Load().Name, err
 	}); err != nil {
@@ -94,7 +94,7 @@ func (s *show) assign(ctx context.Context) error {
 	if _, err := api.AddAgentToGroup(ctx, id, group, nil); errors.Join(created, err) != nil {
 		return errors.Join(created, err)
 	}
-	if s.result.Assigned, err = awaitEach(ctx, s.fleet.Workers(), began, func(n *fleet.Node) (bool, error) {
+	if s.result.Assigned, err = awaitEach(ctx, s.fleet.Workers(), began, func(n *localcluster.Node) (bool, error) {
 		listed, err := listAgents(ctx, n)
 		return slices.Contains(listed[id].Groups, group), err
 	}); err != nil {

@@ -5,13 +5,13 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
 )
 
-// Election implements why.Elector.
-func (r Report) Election() *why.Election { return why.DescribeElection(r.Replica) }
+// Election implements health.Elector.
+func (r Report) Election() *health.Election { return health.DescribeElection(r.Replica) }
 
 // readiness implements replica.Config.Readiness.
 func (c *Controller) readiness() (notReady string, workers []string) {

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/layout"
 )
 
@@ -25,7 +25,7 @@ const minFree = 64 << 10
 // bad block.
 var storeConditions = []string{
 	"keys-not-written", "agent-database-unwritable", "files-not-replicated",
-	"users-unavailable", integrity.ConditionUndistributed.Name,
+	"users-unavailable", filesync.ConditionUndistributed.Name,
 }
 
 // storeFailure returns the reason why the node can't store a master's changes, or nil.

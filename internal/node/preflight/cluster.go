@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // isEligible reports whether a node with this configuration takes part in an election.
@@ -59,9 +59,9 @@ func (c *check) masters() {
 }
 
 // version warns about problems with the version that the node would present; see
-// release.Choice.Misfits.
+// wazuhversion.Choice.Misfits.
 func (c *check) version() {
-	choice, _ := release.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
+	choice, _ := wazuhversion.Choose(c.cfg.Home, c.cfg.Testudo.Version) // package config has checked the setting
 	choice.Worker = c.cfg.WorkerName()
 	for _, m := range choice.Misfits() {
 		c.add(config.SeverityWarning, "version", layout.Settings, m.Text+"; "+m.Remedy)

@@ -17,9 +17,9 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/feature/history"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/failover"
 )
@@ -104,9 +104,9 @@ func (s *Service) Functions() []dapi.Function {
 			if err == nil {
 				return result.NewPlain(map[string]string{"data": string(answer)})
 			}
-			refusal := *fault.From(err)
-			if (refusal.Code == fault.Unspecified || refusal.Code == fault.RemoteText) && ctx.Err() == nil { // the command's own reason
-				refusal.Class = fault.ClassBadRequest
+			refusal := *errcode.From(err)
+			if (refusal.Code == errcode.Unspecified || refusal.Code == errcode.RemoteText) && ctx.Err() == nil { // the command's own reason
+				refusal.Class = errcode.ClassBadRequest
 			}
 			return nil, &refusal
 		})
@@ -130,7 +130,7 @@ func (s *Service) call(ctx context.Context, c *dapi.Call, a arguments, changes b
 	}
 	for _, n := range r.needs {
 		if !n.isMet(c.Permissions) {
-			return nil, fault.New(fault.PermissionDenied, fmt.Sprintf("the command needs %s on %s:%s", n.action, n.kind, n.id))
+			return nil, errcode.New(errcode.PermissionDenied, fmt.Sprintf("the command needs %s on %s:%s", n.action, n.kind, n.id))
 		}
 	}
 	switch {
@@ -178,7 +178,7 @@ func (s *Service) change(ctx context.Context, c *dapi.Call, name string, request
 func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request any) ([]byte, error) {
 	dir := s.settings().Home
 	switch r := request.(type) {
-	case history.Request:
+	case confighistory.Request:
 		r.User = c.User
 		r.Account = ""
 		if !fleetapi.SeesAllFindings(c.Permissions) {

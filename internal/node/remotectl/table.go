@@ -17,19 +17,19 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sharedkey"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/alertprune"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/feedsync"
-	"testudo/internal/feature/history"
-	"testudo/internal/feature/holdings"
-	"testudo/internal/feature/pruning"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 )
 
 // slow is the timeout of the commands that read or change much.
@@ -138,12 +138,12 @@ func typed[R, A any](_ operator.Command[R, A], secret string, decide func(R) rul
 // table lists all commands that a user of the API can send. No request may name a file for the
 // node to open.
 var table = map[string]row{
-	localsock.GetNodes:     fixed(read(nodes)),
-	localsock.GetHealth:    fixed(read(nodes)),
-	localsock.GetStatus:    fixed(local(nodes)),
-	why.Command.Name:       fixed(local(nodes)),
-	why.ForgetCommand.Name: fixed(change(admin)),
-	Export.Name:            fixed(change(admin)),
+	localsock.GetNodes:        fixed(read(nodes)),
+	localsock.GetHealth:       fixed(read(nodes)),
+	localsock.GetStatus:       fixed(local(nodes)),
+	health.Command.Name:       fixed(local(nodes)),
+	health.ForgetCommand.Name: fixed(change(admin)),
+	Export.Name:               fixed(change(admin)),
 
 	// The doctor's report names weak passwords and unprotected files.
 	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),
@@ -173,8 +173,8 @@ var table = map[string]row{
 		}
 		return read(allFiles)
 	}),
-	rollout.Command.Name: typed(rollout.Command, "", func(r rollout.Request) rule {
-		if r == (rollout.Request{}) {
+	noderestart.Command.Name: typed(noderestart.Command, "", func(r noderestart.Request) rule {
+		if r == (noderestart.Request{}) {
 			return read(nodes)
 		}
 		return restarts(r.Restart)
@@ -200,27 +200,27 @@ var table = map[string]row{
 		}
 		return change(admin)
 	}),
-	holdings.Command.Name: typed(holdings.Command, "", func(r holdings.Request) rule {
-		if r == (holdings.Request{}) {
+	alertcoverage.Command.Name: typed(alertcoverage.Command, "", func(r alertcoverage.Request) rule {
+		if r == (alertcoverage.Request{}) {
 			return read(nodes)
 		}
 		return change(admin)
 	}),
-	senders.Command.Name: typed(senders.Command, "", func(r senders.Request) rule {
-		if r.Op == senders.OpList {
+	ingesttoken.Command.Name: typed(ingesttoken.Command, "", func(r ingesttoken.Request) rule {
+		if r.Op == ingesttoken.OpList {
 			return read(agents)
 		}
 		return change(admin)
 	}),
-	pruning.Command.Name: typed(pruning.Command, "", func(r pruning.Request) rule {
+	alertprune.Command.Name: typed(alertprune.Command, "", func(r alertprune.Request) rule {
 		if r.Consent == nil {
 			return read(agents)
 		}
 		return change(slices.Concat(admin, agents))
 	}),
-	history.Command.Name: typed(history.Command, "", func(r history.Request) rule {
+	confighistory.Command.Name: typed(confighistory.Command, "", func(r confighistory.Request) rule {
 		return map[string]rule{
-			history.OpList: read(allFiles), history.OpDiff: read(allFiles), history.OpPlan: read(admin), history.OpRollback: change(admin),
+			confighistory.OpList: read(allFiles), confighistory.OpDiff: read(allFiles), confighistory.OpPlan: read(admin), confighistory.OpRollback: change(admin),
 		}[r.Op]
 	}),
 	Masters.Name: typed(Masters, "", func(r MastersRequest) rule {
@@ -232,10 +232,10 @@ var table = map[string]row{
 
 // socketOnly lists the commands of the local socket that are left out of table on purpose.
 var socketOnly = []string{
-	alertsearch.Command.Name,   // it ignores permissions; users have the operations below /alerts
-	sourcewatch.Command.Name,   // likewise; users have /sources
-	drain.UploadCommand.Name,   // only a backup needs it
-	report.ReceiptCommand.Name, // only local commands deliver alerts
+	alertsearch.Command.Name,       // it ignores permissions; users have the operations below /alerts
+	sourcewatch.Command.Name,       // likewise; users have /sources
+	drain.UploadCommand.Name,       // only a backup needs it
+	statusview.ReceiptCommand.Name, // only local commands deliver alerts
 }
 
 // HasDecisionOn reports whether a command is listed as either open or closed to users of the API.

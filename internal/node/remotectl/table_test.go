@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -84,7 +84,7 @@ func TestTable_Permissions(t *testing.T) {
 	for _, r := range requests {
 		for name, pairs := range users {
 			err := refusal(t, allow(t, pairs), r[0], r[1])
-			if may := slices.Contains(strings.Fields(r[2]), name); fault.Has(err, fault.PermissionDenied) == may {
+			if may := slices.Contains(strings.Fields(r[2]), name); errcode.Has(err, errcode.PermissionDenied) == may {
 				t.Errorf("%s %s as %s: %v", r[0], r[1], name, err)
 			}
 		}

@@ -13,11 +13,11 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/lastgood"
-	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -71,10 +71,10 @@ type Config struct {
 	Log      *slog.Logger
 }
 
-// Restarter implements rollout.Node.
+// Restarter implements noderestart.Node.
 type Restarter struct {
 	cfg      Config
-	run      string // see rollout.State.Run
+	run      string // see noderestart.State.Run
 	requests chan struct{}
 
 	mu         sync.Mutex
@@ -98,9 +98,9 @@ func New(cfg Config) *Restarter {
 	return r
 }
 
-// State implements rollout.Node.
-func (r *Restarter) State() rollout.State {
-	s := rollout.State{Run: r.run, Ready: r.cfg.IsReady()}
+// State implements noderestart.Node.
+func (r *Restarter) State() noderestart.State {
+	s := noderestart.State{Run: r.run, Ready: r.cfg.IsReady()}
 	if r.cfg.Rebuild == nil {
 		s.Unsupported = "it runs inside another program"
 	}
@@ -124,7 +124,7 @@ func (r *Restarter) State() rollout.State {
 	return s
 }
 
-// Restart implements rollout.Node.
+// Restart implements noderestart.Node.
 func (r *Restarter) Restart() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -234,7 +234,7 @@ func (r *Restarter) restart(ctx context.Context) {
 func (r *Restarter) fail(condition status.Declaration, effect string, err error) {
 	cause := strings.TrimPrefix(err.Error(), config.ErrInvalid.Error()+":\n")
 	cause = strings.ReplaceAll(cause, "\n", "; ")
-	cause = checkup.WithoutHome(cause, r.cfg.Config().Home)
+	cause = selfcheck.WithoutHome(cause, r.cfg.Config().Home)
 	cause = fmt.Sprintf("%.1000s", cause)
 	r.cfg.Log.Error(effect+". "+remedy, "err", cause)
 	r.cfg.Health.Raise(condition, effect+": "+cause, remedy)

@@ -17,8 +17,8 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/filestate"
-	"testudo/internal/cluster/exchange/integrity"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/filesync"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -94,7 +94,7 @@ func (r Roster) Nodes(ctx context.Context) ([]filestate.NodeState, error) {
 
 // Forget removes all records of a disconnected node: from the master's memory, from
 // the file state database and from the directory queue/cluster.
-func (r Roster) Forget(ctx context.Context, master *member.Master, files *integrity.Master, name string) (why.Outcome, error) {
+func (r Roster) Forget(ctx context.Context, master *member.Master, files *filesync.Master, name string) (health.Outcome, error) {
 	stored, err := r.Nodes(ctx)
 	if err != nil {
 		return "", err
@@ -120,14 +120,14 @@ func (r Roster) Forget(ctx context.Context, master *member.Master, files *integr
 	}
 	switch {
 	case errors.Is(err, member.ErrConnected):
-		return why.StillConnected, nil
+		return health.StillConnected, nil
 	case errors.Is(err, errUnknownNode):
-		return why.NoSuchNode, nil
+		return health.NoSuchNode, nil
 	case err != nil:
 		return "", fmt.Errorf("forget node: %w", err)
 	}
 	r.Log.Info("Forgot node " + logging.Quote(name) + " at an operator's request.")
-	return why.Forgotten, nil
+	return health.Forgotten, nil
 }
 
 var errUnknownNode = errors.New("unknown node")

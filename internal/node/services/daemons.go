@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 )
 
 // Daemons returns the names of the Wazuh daemons that the node replaces, including any that
@@ -95,7 +95,7 @@ func (p Plan) givesWay(s config.Service) bool {
 
 // MarkYielding sets Yields in the sockets of each service that the node would give up to an
 // installed daemon (see givesWay). It returns the modified list.
-func (p Plan) MarkYielding(sockets []upkeep.Socket) []upkeep.Socket {
+func (p Plan) MarkYielding(sockets []selfrepair.Socket) []selfrepair.Socket {
 	for i := range sockets {
 		if s, ok := config.ServiceOf(sockets[i].Daemon); ok && p.givesWay(s) && p.cfg.IsInstalled(s) {
 			sockets[i].Service, sockets[i].Yields = s.Setting(), true

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/status"
 )
 
@@ -128,7 +128,7 @@ func (p Plan) LeaveServed(ctx context.Context) Plan {
 
 // StepAside returns a plan that no longer runs the services in taken, because other
 // processes have taken them over.
-func (p Plan) StepAside(taken []*upkeep.TakenError) Plan {
+func (p Plan) StepAside(taken []*selfrepair.TakenError) Plan {
 	for _, t := range taken {
 		if s, ok := config.ServiceOf(t.Daemon); ok {
 			p = p.leave(s, Taken, t)

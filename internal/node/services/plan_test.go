@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/testkit/shortdir"
 )
 
@@ -39,7 +39,7 @@ func TestPlan_Of(t *testing.T) {
 			service: config.APIService, mode: Off, reason: Unusable,
 		},
 		"taken over": {
-			derive:  func(p Plan) Plan { return p.StepAside([]*upkeep.TakenError{{Daemon: "wazuh-maild"}}) },
+			derive:  func(p Plan) Plan { return p.StepAside([]*selfrepair.TakenError{{Daemon: "wazuh-maild"}}) },
 			service: config.MailService, mode: External, reason: Taken,
 		},
 		"execd without its socket": {

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/status"
 )
@@ -112,7 +112,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	return nil
 }
 
-// Look checks the daemons once. Its only error is an *upkeep.TakenError.
+// Look checks the daemons once. Its only error is an *selfrepair.TakenError.
 func (w *Watch) Look(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -122,7 +122,7 @@ func (w *Watch) Look(ctx context.Context) error {
 		running := processes.IsRunning(daemon)
 		switch {
 		case running && w.plan.givesWay(s):
-			return &upkeep.TakenError{Daemon: daemon, Service: s.Setting()}
+			return &selfrepair.TakenError{Daemon: daemon, Service: s.Setting()}
 		case running && !w.twice[daemon]:
 			detail := fmt.Sprintf("This node does the work of %s, but that daemon is running, so the work may be done twice.", daemon)
 			remedy := fmt.Sprintf("Stop the daemon, or set %s to external in %s and restart the node.", s.Setting(), layout.Settings)

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // Admin manages the agents and groups of one cluster. Its errors have their remedies already.
@@ -131,7 +131,7 @@ func (a *Admin) Restart(ctx context.Context, words []string, by keyadmin.By) (ou
 	for id, o := range byID {
 		o.Sent = failed[id] == nil
 		if !o.Sent {
-			o.Error = screen.OneLine(a.node.Advise(failed[id]).Error())
+			o.Error = terminal.OneLine(a.node.Advise(failed[id]).Error())
 		}
 	}
 	return outcomes

@@ -11,7 +11,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
 )
 
@@ -142,14 +142,14 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 
 func isInDoubt(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && refusal.Code == int(fault.DataInDoubt) || fault.Has(err, fault.DataInDoubt)
+	return ok && refusal.Code == int(errcode.DataInDoubt) || errcode.Has(err, errcode.DataInDoubt)
 }
 
 // hasNoDatabase reports whether err only says that an agent has never reported anything.
 func hasNoDatabase(err error) bool {
-	if f, ok := errors.AsType[*fault.Error](err); ok {
-		return f.Code == fault.DatabaseRead && f.Class == fault.ClassBadRequest
+	if f, ok := errors.AsType[*errcode.Error](err); ok {
+		return f.Code == errcode.DatabaseRead && f.Class == errcode.ClassBadRequest
 	}
 	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && refusal.Code == int(fault.DatabaseRead) && refusal.Status == http.StatusBadRequest
+	return ok && refusal.Code == int(errcode.DatabaseRead) && refusal.Status == http.StatusBadRequest
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
 )
 
@@ -158,7 +158,7 @@ type unreadParts struct{ names, reasons []string }
 
 func (u *unreadParts) add(name string, kind dataKind, err error) {
 	reason := err.Error()
-	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(fault.PermissionDenied) {
+	if refusal, ok := errors.AsType[*client.Error](err); ok && refusal.Code == int(errcode.PermissionDenied) {
 		reason = "you lack " + contract.ByID(kind.operation).Actions[0] + " for it"
 	}
 	u.names = append(u.names, name)

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"testudo/internal/agents/groups"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
@@ -91,7 +91,7 @@ func (a *Admin) RemoveGroup(ctx context.Context, name string) (members *int, err
 	switch {
 	case errors.Is(err, groups.ErrNotFound):
 		return nil, fmt.Errorf("%w%s", err, a.SuggestGroup(ctx, name))
-	case fault.Has(err, fault.GroupAbsent):
+	case errcode.Has(err, errcode.GroupAbsent):
 		return nil, a.unknownGroup(ctx, name)
 	case errors.Is(err, groups.ErrFilesLeft): // the group is removed; only some of its files remain
 		fmt.Fprintln(a.node.Notes, err)

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/spelling"
+	"testudo/internal/platform/terminal"
 )
 
 // homeAgents implements Agents with the files of a home.
@@ -100,7 +100,7 @@ func KeyedAgents(ctx context.Context, node ctl.Target, removed bool) ([]agentrea
 	var stored map[string]agentreader.Agent
 	if len(keys) > 0 && !removed {
 		if stored, err = storedAgents(ctx, node.Where); err != nil && ctx.Err() == nil {
-			node.Warn("can't read the agents' states: %s", screen.OneLine(err.Error()))
+			node.Warn("can't read the agents' states: %s", terminal.OneLine(err.Error()))
 		}
 	}
 	slices.SortStableFunc(keys, func(a, b agent.Key) int { return cmp.Compare(a.ID, b.ID) })

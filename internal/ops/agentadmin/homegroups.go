@@ -10,11 +10,11 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/groups"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // homeGroups implements groupSource with the files of a home.
@@ -31,7 +31,7 @@ func (h homeGroups) list(ctx context.Context) (GroupList, error) {
 		if ctx.Err() != nil {
 			return GroupList{}, err
 		}
-		h.node.Warn("can't count the agents in each group: %s", screen.OneLine(err.Error()))
+		h.node.Warn("can't count the agents in each group: %s", terminal.OneLine(err.Error()))
 	}
 	return GroupList{Groups: list, Dir: filepath.Join(h.node.Where, layout.SharedDir)}, nil
 }
@@ -44,7 +44,7 @@ func (h homeGroups) members(ctx context.Context, group string) *int {
 
 func (h homeGroups) isOnMaster(ctx context.Context, group string) (bool, error) {
 	_, err := h.node.Call(ctx, "listGroupFiles", ctl.Args{"group_list": []string{group}, "limit": 1})
-	if fault.Has(err, fault.GroupAbsent) {
+	if errcode.Has(err, errcode.GroupAbsent) {
 		return false, nil
 	}
 	return err == nil, err

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Regrouping is a change of an agent's groups. The zero value changes nothing.
@@ -40,10 +40,10 @@ func (a *Admin) Regroup(ctx context.Context, id agent.ID, c Regrouping) (old, no
 		now, err = a.change(ctx, id.String(), old, c)
 		return old, now, a.node.Advise(err)
 	case isChange:
-	case fault.Has(err, fault.NotRunning), fault.Has(err, fault.NotConnected):
+	case errcode.Has(err, errcode.NotRunning), errcode.Has(err, errcode.NotConnected):
 		a.node.Warn("can't reach the master; showing the groups from the database in %s", a.node.Where)
 		old, err = storedGroups(ctx, a.node.Where, id)
-	case fault.Has(err, fault.NotForWorkers): // the master keeps every worker's copy up to date
+	case errcode.Has(err, errcode.NotForWorkers): // the master keeps every worker's copy up to date
 		old, err = storedGroups(ctx, a.node.Where, id)
 	}
 	return old, old, a.node.Advise(err)

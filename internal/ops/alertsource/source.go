@@ -14,11 +14,11 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/feature/holdings"
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/grace"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
@@ -59,7 +59,7 @@ func (s *Source) Ask(ctx context.Context, r alertsearch.Request) (*alertsearch.A
 	}
 	answer, err := s.node.Alerts(ctx, r)
 	switch {
-	case fault.Has(err, fault.NotRunning): // it has just stopped
+	case errcode.Has(err, errcode.NotRunning): // it has just stopped
 		return s.fromFiles(ctx, r, startIt)
 	case errors.Is(err, ctl.ErrTooOld):
 		return s.fromFiles(ctx, r, "This node runs Wazuh or an older Testudo, so only its files were searched. "+
@@ -78,7 +78,7 @@ func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone 
 	var losses []alertapi.Loss
 	if !cluster.Present || cluster.Disabled {
 		whyAlone = ""
-		losses = holdings.Stored(ctx, s.node.Where)
+		losses = alertcoverage.Stored(ctx, s.node.Where)
 		if err := s.bucket.Use(bucketout.SettingsOf(s.cfg)); err != nil {
 			return nil, err
 		}
@@ -111,7 +111,7 @@ func homeStore(dir string, cfg *config.Config, bucket *alertapi.Bucket) *alertap
 		Pending: func(_, _ time.Time, _ func(agent.ID) bool) (isBehind, isUnwritten bool) {
 			return spool.IsLeftWaiting(dir), false
 		},
-		RetentionDays: func(archives bool) int { return grace.DaysInForce(cfg, archives) },
+		RetentionDays: func(archives bool) int { return retentiondelay.DaysInForce(cfg, archives) },
 	})
 }
 

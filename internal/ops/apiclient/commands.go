@@ -11,7 +11,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/node/remotectl"
 )
 
@@ -55,15 +55,15 @@ func asLocal(err error, name string) error {
 	if !ok {
 		return err
 	}
-	switch code := fault.Code(refusal.Code); {
+	switch code := errcode.Code(refusal.Code); {
 	case code == 0 && refusal.Status == http.StatusNotFound, // the node lacks the operation
-		code == fault.NotForWorkers, strings.HasSuffix(refusal.Message, "is not there on this node"): // its master does
+		code == errcode.NotForWorkers, strings.HasSuffix(refusal.Message, "is not there on this node"): // its master does
 		return operator.Unknown(name)
 	case code == 0:
 		return err
 	case refusal.Message == code.Text():
-		return fault.New(code, nil)
+		return errcode.New(code, nil)
 	default:
-		return fault.New(code, strings.TrimPrefix(refusal.Message, code.Text()+": "))
+		return errcode.New(code, strings.TrimPrefix(refusal.Message, code.Text()+": "))
 	}
 }

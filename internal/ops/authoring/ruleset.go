@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Ruleset is a node's ruleset, together with the files that an author works on.
@@ -44,7 +44,7 @@ func FileMessage(file string, line int, text string) string {
 	case file != "":
 		text = file + ": " + text
 	}
-	return screen.Printable(text) + "\n"
+	return terminal.Printable(text) + "\n"
 }
 
 // Home returns the home whose ruleset this is.

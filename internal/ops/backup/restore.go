@@ -21,9 +21,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/link/envelope"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -163,7 +163,7 @@ func (r *restorer) commit(ctx context.Context, archive io.Reader) error {
 		return err
 	}
 	if r.archive.Kind != Witness {
-		if err := grace.AddAll(r.Dir); err != nil {
+		if err := retentiondelay.AddAll(r.Dir); err != nil {
 			return err
 		}
 	}

@@ -7,10 +7,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/reserve"
 	"testudo/internal/ops/daymerge"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // spareBytes is the room that a restore leaves for directories, and for the node's start.
@@ -86,14 +86,14 @@ func (r *restorer) checkSpace(merged map[string]int64) error {
 	for _, v := range all.byDevice {
 		needed := v.added + v.transient + spareBytes
 		if v.getsDays { // the node would write no alerts if old ones took its reserve
-			needed += reserve.At(v.dir).Floor()
+			needed += diskreserve.At(v.dir).Floor()
 			if v == volumeOf(layout.Reserve) {
-				needed += reserve.At(v.dir).MissingBallast(r.Dir)
+				needed += diskreserve.At(v.dir).MissingBallast(r.Dir)
 			}
 		}
 		if needed > v.free {
 			return fmt.Errorf("the restore needs %s of space on the disk of %s, and only %s is free; free %s or enlarge the disk",
-				screen.Size(needed), v.dir, screen.Size(v.free), screen.Size(needed-v.free))
+				terminal.Size(needed), v.dir, terminal.Size(v.free), terminal.Size(needed-v.free))
 		}
 	}
 	return nil

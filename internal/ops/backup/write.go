@@ -22,8 +22,8 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/throttle"
 )
 
 // TempPrefix begins the names of temporary files that no archive includes.
@@ -36,9 +36,9 @@ const wholeFile = 1 << 20
 type Source struct {
 	Dir      string
 	Manifest Manifest
-	Ledger   string      // a file in Dir with the replicated state, or ""
-	TempDir  string      // has room for a copy of the largest database
-	Pacer    *pace.Pacer // may be nil
+	Ledger   string          // a file in Dir with the replicated state, or ""
+	TempDir  string          // has room for a copy of the largest database
+	Pacer    *throttle.Pacer // may be nil
 
 	// SkipsUnreadable leaves out files that this account may not read, such as an operator's copies.
 	SkipsUnreadable bool
@@ -223,7 +223,7 @@ func (w *writer) add(h *tar.Header, data io.Reader) error {
 type pacedWriter struct {
 	ctx   context.Context
 	to    io.Writer
-	pacer *pace.Pacer
+	pacer *throttle.Pacer
 	since time.Time
 }
 

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 )
 
@@ -46,7 +46,7 @@ func TestPacedWriter_YieldsToTheAnalysis(t *testing.T) {
 		processors := runtime.GOMAXPROCS(1)
 		defer runtime.GOMAXPROCS(processors)
 		began := time.Now()
-		busy := &pace.Pacer{Analysis: func() time.Duration { return time.Since(began) }}
+		busy := &throttle.Pacer{Analysis: func() time.Duration { return time.Since(began) }}
 		w := &pacedWriter{t.Context(), io.Discard, busy, began}
 		for range 100 {
 			time.Sleep(10 * time.Millisecond) // stands for work

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // The page sizes for listing agents. They keep each answer far below the limits of time and size.
@@ -79,7 +79,7 @@ func (c *Client) Groups(ctx context.Context, id string) ([]string, error) {
 		return nil, err
 	}
 	if len(agents) == 0 {
-		return nil, fault.New(fault.UnknownAgent, nil)
+		return nil, errcode.New(errcode.UnknownAgent, nil)
 	}
 	return agents[0].Groups, nil
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Balance returns the nodes' counts of agents, after doing what request asks for.
@@ -53,7 +53,7 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		case !s.Drained:
 			return name + " isn't drained any more"
 		case s.Agents+s.Leaving > 0:
-			return fmt.Sprintf("%s still has %s", name, screen.Plural(s.Agents+s.Leaving, "agent"))
+			return fmt.Sprintf("%s still has %s", name, terminal.Plural(s.Agents+s.Leaving, "agent"))
 		case s.Uploading != "":
 			return fmt.Sprintf("%s has yet to upload %s", name, s.Uploading)
 		}
@@ -248,7 +248,7 @@ const (
 func (m *Mover) printProgress(wait string) {
 	p := m.Report.Progress
 	isNewRound := p.Round != m.round && p.Round > 0
-	asked := screen.Plural(p.Asked, "agent")
+	asked := terminal.Plural(p.Asked, "agent")
 	switch {
 	case isNewRound && p.Refusing:
 		m.Progress(fmt.Sprintf("Round %d: refusing %s until they try their next server, which takes about a minute.",

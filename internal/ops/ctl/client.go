@@ -16,11 +16,11 @@ import (
 
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/result"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // socket is the path of a node's local socket, relative to its home directory.
@@ -48,19 +48,19 @@ var (
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
 
-// clientFault is an error detected by the client itself. It wraps both a *fault.Error,
+// clientFault is an error detected by the client itself. It wraps both a *errcode.Error,
 // for the error code, and ErrSilent or ErrClosed.
 type clientFault struct {
-	fault    *fault.Error
+	fault    *errcode.Error
 	sentinel error
 }
 
 func (f clientFault) Error() string { return f.fault.Error() }
 
-// Unwrap returns the sentinel error and the *fault.Error.
+// Unwrap returns the sentinel error and the *errcode.Error.
 func (f clientFault) Unwrap() []error { return []error{f.sentinel, f.fault} }
 
-// ask sends a command and returns the answer. The error wraps a *fault.Error: 3012 if
+// ask sends a command and returns the answer. The error wraps a *errcode.Error: 3012 if
 // no node runs, 3023 if a worker has no master. It also matches ErrSilent or ErrClosed
 // if the node doesn't answer, and fs.ErrPermission if this user may not use the socket.
 func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
@@ -69,19 +69,19 @@ func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]by
 	}
 	if c.IsRemote() {
 		answer, err := c.remote.Ask(ctx, command, argument, c.options.ResultTime)
-		if why.IsUnknownCommand(err) {
+		if health.IsUnknownCommand(err) {
 			err = fmt.Errorf("%w in their API; run it on the master's machine", ErrTooOld)
 		}
 		return answer, err
 	}
 	answer, err := localsock.Ask(ctx, c.path, c.options, command, argument)
 	if err != nil {
-		f, ok := errors.AsType[*fault.Error](err)
+		f, ok := errors.AsType[*errcode.Error](err)
 		_, remote := errors.AsType[*session.RemoteError](err)
 		switch {
 		case !ok:
 			return nil, err
-		case f.Code == fault.RequestTimeout && !remote:
+		case f.Code == errcode.RequestTimeout && !remote:
 			return nil, clientFault{f, ErrSilent}
 		case !remote && (errors.Is(f, io.EOF) || errors.Is(f, syscall.ECONNRESET) || errors.Is(f, syscall.EPIPE)):
 			return nil, clientFault{f, ErrClosed}
@@ -98,7 +98,7 @@ func errorInAnswer(answer []byte) error {
 	if !strings.HasPrefix(string(answer[:min(len(answer), len(head))]), head) {
 		return nil
 	}
-	if e := fault.Parse(answer); e.Code != fault.RemoteText {
+	if e := errcode.Parse(answer); e.Code != errcode.RemoteText {
 		return e
 	}
 	return nil
@@ -173,16 +173,16 @@ func (c *Client) Health(ctx context.Context, names []string) (nodeinfo.Health, e
 
 // Why returns reports on the named node, or on all nodes if name is empty. For a local Wazuh
 // node, which lacks the command, it builds the reports from get_health.
-func (c *Client) Why(ctx context.Context, name string) ([]why.Report, error) {
-	answer, err := operator.Call(ctx, c.sender(why.Command.Spec()), why.Command, name)
-	if !why.IsUnknownCommand(err) {
+func (c *Client) Why(ctx context.Context, name string) ([]health.Report, error) {
+	answer, err := operator.Call(ctx, c.sender(health.Command.Spec()), health.Command, name)
+	if !health.IsUnknownCommand(err) {
 		return answer.Reports, err
 	}
 	h, err := c.Health(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
-	return why.FromHealth(name, h, time.Now()), nil
+	return health.FromHealth(name, h, time.Now()), nil
 }
 
 // Agent is one agent as [Client.Agents] returns it. Unknown values are empty.

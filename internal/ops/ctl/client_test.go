@@ -17,11 +17,11 @@ import (
 	"go.uber.org/goleak"
 
 	"testudo/internal/api/call/localsock"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
@@ -77,7 +77,7 @@ func master() localsock.Commands {
 				return err
 			}
 			if asked.Args.Filters.Status == "bad" {
-				return take(fault.New(fault.DaemonsNotReady, nil).JSON())
+				return take(errcode.New(errcode.DaemonsNotReady, nil).JSON())
 			}
 			return take([]byte(`{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"items": [` +
 				`{"id": "001", "name": "a", "status": "` + asked.Args.Filters.Status + `"}]}}}}`))
@@ -112,7 +112,7 @@ func TestClient(t *testing.T) {
 			if nodes, err := c.Nodes(t.Context(), []string{}); len(nodes) != 0 || err != nil {
 				t.Errorf("%+v, %v", nodes, err)
 			}
-			if _, err := c.Nodes(t.Context(), []string{"w9"}); !fault.Has(err, fault.NodeAbsent) || err.Error() != "Error 1730 - Node does not exist" {
+			if _, err := c.Nodes(t.Context(), []string{"w9"}); !errcode.Has(err, errcode.NodeAbsent) || err.Error() != "Error 1730 - Node does not exist" {
 				t.Error(err)
 			}
 			h, err := c.Health(t.Context(), []string{"w1"})
@@ -123,7 +123,7 @@ func TestClient(t *testing.T) {
 			if diff := cmp.Diff([]Agent{{ID: "001", Name: "a", Status: "active"}}, agents); diff != "" || err != nil {
 				t.Error(diff, err)
 			}
-			if _, err := c.Agents(t.Context(), nil, []string{"bad"}); !fault.Has(err, fault.DaemonsNotReady) {
+			if _, err := c.Agents(t.Context(), nil, []string{"bad"}); !errcode.Has(err, errcode.DaemonsNotReady) {
 				t.Error(err)
 			}
 			if got := strings.Join(asked, " "); got != "get_config get_nodes get_nodes get_nodes get_health dapi dapi" {
@@ -137,7 +137,7 @@ func TestClient_NoNodeRuns(t *testing.T) {
 	c := New(shortdir.New(t))
 	_, err := c.Nodes(t.Context(), nil)
 	for _, err := range []error{err, c.Running(t.Context())} {
-		if !fault.Has(err, fault.NotRunning) {
+		if !errcode.Has(err, errcode.NotRunning) {
 			t.Error(err)
 		}
 	}
@@ -145,9 +145,9 @@ func TestClient_NoNodeRuns(t *testing.T) {
 
 func TestClient_WorkerWithoutMaster(t *testing.T) {
 	commands := relayed(master())
-	commands.Connected = func() error { return fault.New(fault.NotConnected, nil) }
+	commands.Connected = func() error { return errcode.New(errcode.NotConnected, nil) }
 	c := New(serveHome(t, commands))
-	if _, err := c.Health(t.Context(), nil); !fault.Has(err, fault.NotConnected) {
+	if _, err := c.Health(t.Context(), nil); !errcode.Has(err, errcode.NotConnected) {
 		t.Error(err)
 	}
 }
@@ -160,17 +160,17 @@ func TestClient_Why(t *testing.T) {
 		t.Errorf("of an original node: %+v, %v", reports, err)
 	}
 	commands.Operator = operator.Handlers{}
-	commands.Operator[why.Command.Name] = func(_ context.Context, name []byte) ([]byte, error) {
+	commands.Operator[health.Command.Name] = func(_ context.Context, name []byte) ([]byte, error) {
 		if len(name) == 0 {
-			return nil, fault.New(fault.Unspecified, "no")
+			return nil, errcode.New(errcode.Unspecified, "no")
 		}
 		return []byte(`{"reports": [{"node": "` + string(name) + `", "state": "gone"}]}`), nil
 	}
 	c := New(serveHome(t, commands))
-	if reports, err := c.Why(t.Context(), "x"); err != nil || len(reports) != 1 || reports[0].State != why.Gone {
+	if reports, err := c.Why(t.Context(), "x"); err != nil || len(reports) != 1 || reports[0].State != health.Gone {
 		t.Errorf("%+v, %v", reports, err)
 	}
-	if _, err := c.Why(t.Context(), ""); !fault.Has(err, fault.Unspecified) {
+	if _, err := c.Why(t.Context(), ""); !errcode.Has(err, errcode.Unspecified) {
 		t.Error(err)
 	}
 }
@@ -182,7 +182,7 @@ func TestClient_NodeWithoutAnswer(t *testing.T) {
 	check.Must(t, err)
 	defer ln.Close() // nothing calls Accept; the kernel queues the connections
 	c := &Client{path: ln.Addr().String(), options: localsock.ClientOptions{ReplyTime: 20 * time.Millisecond}}
-	if _, err := c.Nodes(t.Context(), nil); !errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) || err.Error() != "Error 3020 - Timeout sending request: get_nodes" {
+	if _, err := c.Nodes(t.Context(), nil); !errors.Is(err, ErrSilent) || !errcode.Has(err, errcode.RequestTimeout) || err.Error() != "Error 3020 - Timeout sending request: get_nodes" {
 		t.Errorf("%v", err)
 	}
 	one := make(chan struct{})
@@ -195,14 +195,14 @@ func TestClient_NodeWithoutAnswer(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	if _, err := (&Client{path: ln.Addr().String()}).Nodes(t.Context(), nil); !errors.Is(err, ErrClosed) || !fault.Has(err, fault.DistributedAPI) {
+	if _, err := (&Client{path: ln.Addr().String()}).Nodes(t.Context(), nil); !errors.Is(err, ErrClosed) || !errcode.Has(err, errcode.DistributedAPI) {
 		t.Errorf("%v", err)
 	}
 	<-one
 	late := localsock.Commands{Nodes: func(context.Context, []byte) ([]byte, error) {
-		return nil, fault.New(fault.RequestTimeout, "get_nodes")
+		return nil, errcode.New(errcode.RequestTimeout, "get_nodes")
 	}}
-	if _, err := New(serveHome(t, late)).Nodes(t.Context(), nil); errors.Is(err, ErrSilent) || !fault.Has(err, fault.RequestTimeout) {
+	if _, err := New(serveHome(t, late)).Nodes(t.Context(), nil); errors.Is(err, ErrSilent) || !errcode.Has(err, errcode.RequestTimeout) {
 		t.Errorf("%v", err)
 	}
 }

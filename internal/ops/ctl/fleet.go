@@ -11,7 +11,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Fleet is a fleetapi.Caller. The error is ErrTooOld if the node lacks the function.
@@ -48,7 +48,7 @@ func decodeArgument(value json.RawMessage) any {
 }
 
 func isUnknownFunction(err error) bool {
-	if fault.Has(err, fault.Unspecified) {
+	if errcode.Has(err, errcode.Unspecified) {
 		return strings.Contains(err.Error(), "is not there on this node")
 	}
 	refusal, ok := errors.AsType[*client.Error](err)

@@ -8,18 +8,18 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/feature/history"
-	"testudo/internal/installation/fault"
-	"testudo/internal/platform/screen"
+	"testudo/internal/feature/confighistory"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // History sends a request about the master's history of changes.
-func (c *Client) History(ctx context.Context, request history.Request) (history.Report, error) {
+func (c *Client) History(ctx context.Context, request confighistory.Request) (confighistory.Report, error) {
 	if !c.IsRemote() {
 		request.Account = Account()
 	}
-	return Send(ctx, c, history.Command, request)
+	return Send(ctx, c, confighistory.Command, request)
 }
 
 // announceTime limits how long the history may delay a command that writes files.
@@ -33,15 +33,15 @@ func (c *Client) Writing(ctx context.Context) (done func(paths ...string)) {
 	send := func(op string, paths []string) error {
 		ctx, cancel := context.WithTimeout(ctx, announceTime)
 		defer cancel()
-		_, err := c.History(ctx, history.Request{Op: op, ID: id, Paths: paths})
+		_, err := c.History(ctx, confighistory.Request{Op: op, ID: id, Paths: paths})
 		return err
 	}
-	err := send(history.OpWriting, nil)
+	err := send(confighistory.OpWriting, nil)
 	return func(paths ...string) {
 		if err == nil {
-			_ = send(history.OpWrote, paths) // the change is recorded in any case
-		} else if fault.Has(err, fault.NotRunning) && len(paths) > 0 {
-			_ = history.WroteOffline(c.home, Account(), paths) // likewise
+			_ = send(confighistory.OpWrote, paths) // the change is recorded in any case
+		} else if errcode.Has(err, errcode.NotRunning) && len(paths) > 0 {
+			_ = confighistory.WroteOffline(c.home, Account(), paths) // likewise
 		}
 	}
 }
@@ -52,23 +52,23 @@ const (
 	maxNamesWidth = 80
 )
 
-// HistoryText formats the answer to history.OpList.
-func HistoryText(r history.Report, width int) string {
+// HistoryText formats the answer to confighistory.OpList.
+func HistoryText(r confighistory.Report, width int) string {
 	rows := make([][]string, len(r.Entries))
 	shortened := false
 	lacksAccount := false
 	for i, e := range r.Entries {
-		lacksAccount = lacksAccount || e.By == history.Author{Kind: history.ByCommand}
+		lacksAccount = lacksAccount || e.By == confighistory.Author{Kind: confighistory.ByCommand}
 		text, more := filesText(e.Files)
-		shortened = shortened || more > 0 && e.By.Kind != history.ByStart
-		if e.By.Kind == history.ByStart {
+		shortened = shortened || more > 0 && e.By.Kind != confighistory.ByStart
+		if e.By.Kind == confighistory.ByStart {
 			text = "the history begins"
 		} else if e.Note != "" {
 			text = strings.TrimSuffix(e.Note+": "+text, ": ")
 		}
 		rows[i] = []string{strconv.Itoa(e.Number), e.Time.Local().Format(time.DateTime), authorText(e.By), text}
 	}
-	text := screen.Table([]screen.Column{
+	text := terminal.Table([]terminal.Column{
 		{Title: "entry", Right: true},
 		{Title: "when"},
 		{Title: "by"},
@@ -89,7 +89,7 @@ func HistoryText(r history.Report, width int) string {
 }
 
 // filesText names the first files, at least one, and returns how many it leaves out.
-func filesText(files []history.File) (text string, more int) {
+func filesText(files []confighistory.File) (text string, more int) {
 	for i, f := range files {
 		switch next := fileText(f); {
 		case i == 0:
@@ -103,26 +103,26 @@ func filesText(files []history.File) (text string, more int) {
 	return text, 0
 }
 
-func fileText(f history.File) string {
+func fileText(f confighistory.File) string {
 	if f.TooLarge {
 		return f.Action + " " + f.Path + " (too large to keep)"
 	}
 	return f.Action + " " + f.Path
 }
 
-func authorText(by history.Author) string {
-	if by.Kind == history.ByRollback && by.User != "" {
+func authorText(by confighistory.Author) string {
+	if by.Kind == confighistory.ByRollback && by.User != "" {
 		return "rollback by API user " + by.User
 	}
 	text := map[string]string{
-		history.ByStart:    "-",
-		history.ByEdit:     "file edit",
-		history.ByOffline:  "file edit, found at start",
-		history.ByAPI:      "API user " + by.User,
-		history.ByCommand:  "local command",
-		history.ByRollback: "rollback",
-		history.ByMount:    "mounted file",
-		history.ByExpiry:   "expiry",
+		confighistory.ByStart:    "-",
+		confighistory.ByEdit:     "file edit",
+		confighistory.ByOffline:  "file edit, found at start",
+		confighistory.ByAPI:      "API user " + by.User,
+		confighistory.ByCommand:  "local command",
+		confighistory.ByRollback: "rollback",
+		confighistory.ByMount:    "mounted file",
+		confighistory.ByExpiry:   "expiry",
 	}[by.Kind]
 	if by.Account != "" {
 		text += " by " + printable(by.Account)
@@ -130,7 +130,7 @@ func authorText(by history.Author) string {
 	return text
 }
 
-func notesText(r history.Report) (text string) {
+func notesText(r confighistory.Report) (text string) {
 	for _, path := range sorted.Keys(r.Held) {
 		reason := r.Held[path]
 		if !strings.HasPrefix(reason, path+":") {
@@ -144,8 +144,8 @@ func notesText(r history.Report) (text string) {
 	return text
 }
 
-// DiffText formats the answer to history.OpDiff or history.OpPlan.
-func DiffText(r history.Report) string {
+// DiffText formats the answer to confighistory.OpDiff or confighistory.OpPlan.
+func DiffText(r confighistory.Report) string {
 	title := r.Summary
 	for _, e := range r.Entries {
 		title += ", " + e.Time.Local().Format(time.DateTime) + ", " + authorText(e.By)
@@ -156,8 +156,8 @@ func DiffText(r history.Report) string {
 	return printable(title) + "\n" + r.Diff + notesText(r)
 }
 
-// RollbackText formats the answer to history.OpRollback.
-func RollbackText(r history.Report) string {
+// RollbackText formats the answer to confighistory.OpRollback.
+func RollbackText(r confighistory.Report) string {
 	text := printable(r.Summary) + "\n"
 	for _, f := range r.Files {
 		text += "  " + printable(fileText(f)) + "\n"

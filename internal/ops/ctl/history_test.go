@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/feature/history"
+	"testudo/internal/feature/confighistory"
 )
 
 func TestHistoryText_ShortensRows(t *testing.T) {
@@ -20,8 +20,8 @@ func TestHistoryText_ShortensRows(t *testing.T) {
 		{long, 1, "added " + long},
 		{long, 3780, "added " + long + ", and 3779 more"},
 	} {
-		entry := history.Entry{By: history.Author{Kind: history.ByEdit}, Files: slices.Repeat([]history.File{{Action: "added", Path: test.path}}, test.files)}
-		got := HistoryText(history.Report{Entries: []history.Entry{entry}}, 0)
+		entry := confighistory.Entry{By: confighistory.Author{Kind: confighistory.ByEdit}, Files: slices.Repeat([]confighistory.File{{Action: "added", Path: test.path}}, test.files)}
+		got := HistoryText(confighistory.Report{Entries: []confighistory.Entry{entry}}, 0)
 		if !strings.Contains(got, "  "+test.want+"\n") || strings.Contains(got, "--json names all files") != strings.HasSuffix(test.want, "more") {
 			t.Errorf("want the row %q in\n%s", test.want, got)
 		}
@@ -30,8 +30,8 @@ func TestHistoryText_ShortensRows(t *testing.T) {
 
 func TestHistoryText_LeadsToTheAccount(t *testing.T) {
 	for account, want := range map[string]string{"root": "local command by root", "": "location:testudo-record"} {
-		entry := history.Entry{By: history.Author{Kind: history.ByCommand, Account: account}}
-		if got := HistoryText(history.Report{Entries: []history.Entry{entry}}, 0); !strings.Contains(got, want) {
+		entry := confighistory.Entry{By: confighistory.Author{Kind: confighistory.ByCommand, Account: account}}
+		if got := HistoryText(confighistory.Report{Entries: []confighistory.Entry{entry}}, 0); !strings.Contains(got, want) {
 			t.Errorf("want %q in\n%s", want, got)
 		}
 	}
@@ -39,7 +39,7 @@ func TestHistoryText_LeadsToTheAccount(t *testing.T) {
 
 func TestHistoryText_NamesAHeldFileOnce(t *testing.T) {
 	for _, reason := range []string{"line 3: unknown key", "etc/testudo.yaml:3: unknown key"} {
-		got := HistoryText(history.Report{Held: map[string]string{"etc/testudo.yaml": reason}}, 0)
+		got := HistoryText(confighistory.Report{Held: map[string]string{"etc/testudo.yaml": reason}}, 0)
 		if !strings.Contains(got, reason) || strings.Count(got, "etc/testudo.yaml") != 1 {
 			t.Errorf("want the file once, and %q, in\n%s", reason, got)
 		}

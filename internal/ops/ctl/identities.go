@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Identities sends a request about invitations and identities, and waits until it is done.
@@ -40,7 +40,7 @@ func InvitationsTable(list []authority.Invitation, now time.Time, width int) str
 			cmp.Or(strings.Join(v.UsedBy, ", "), "-"),
 		}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "id"},
 		{Title: "for"},
 		{Title: "expires"},
@@ -64,7 +64,7 @@ func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
 		}
 		rows[i] = []string{n.Name, string(n.Role), expiry(now, n.Expires), state}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "node"},
 		{Title: "joined as"},
 		{Title: "certificate expires"},

@@ -11,9 +11,9 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/node/failover"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ErrNoElections is returned by Client.Masters if the node lacks the command.
@@ -59,7 +59,7 @@ func (r Roles) Word(name, role string) string {
 
 // MastersText formats a report for "testudo ctl masters", with times relative to now.
 func MastersText(r failover.Report, now time.Time, width int) string {
-	election := why.DescribeElection(r.Replica)
+	election := health.DescribeElection(r.Replica)
 	if election == nil {
 		return outsiderText(r, width)
 	}
@@ -105,7 +105,7 @@ func writeMembers(b *strings.Builder, s *replica.Status, now time.Time, width in
 		return
 	}
 	b.WriteString("\n" + membersTable(s.Members, now, width))
-	if f, ok := why.CheckMemberCount(len(s.Members)); !ok && s.Master != "" {
+	if f, ok := health.CheckMemberCount(len(s.Members)); !ok && s.Master != "" {
 		b.WriteByte('\n')
 		writeFinding(b, f, now)
 	}
@@ -140,7 +140,7 @@ func listTable(list []findmaster.Master, width int) string {
 			rows[i][1] = "witness"
 		}
 	}
-	return screen.Table([]screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}}, rows, width)
+	return terminal.Table([]terminal.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}}, rows, width)
 }
 
 func membersTable(members []replica.Member, now time.Time, width int) string {
@@ -158,7 +158,7 @@ func membersTable(members []replica.Member, now time.Time, width int) string {
 		}
 		rows[i] = []string{m.Name, memberRole(m), votes, m.Address, term, lag, Ago(now, m.LastContact), memberHealth(m)}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "node"},
 		{Title: "role"},
 		{Title: "votes"},
@@ -200,7 +200,7 @@ func changesTable(changes []replica.Change, now time.Time, width int) string {
 	for i, c := range changes {
 		rows[len(rows)-1-i] = []string{c.Master, strconv.FormatUint(c.Term, 10), Ago(now, c.Time) + " ago", c.Reason}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "master"},
 		{Title: "term", Right: true},
 		{Title: "took over", Right: true},
@@ -211,7 +211,7 @@ func changesTable(changes []replica.Change, now time.Time, width int) string {
 // AreMastersHealthy reports whether an election, if there is one, has a master and only
 // healthy members.
 func AreMastersHealthy(r failover.Report) bool {
-	election := why.DescribeElection(r.Replica)
+	election := health.DescribeElection(r.Replica)
 	if election == nil {
 		return true
 	}

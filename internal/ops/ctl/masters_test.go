@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/node/failover"
 )
 
@@ -54,7 +54,7 @@ func TestMastersText(t *testing.T) {
 			"b hasn't joined", "Reason: the keys differ.", "no Doesn't work", "no promote",
 		}},
 		{"no master", failover.Report{Replica: survivor(now)}, false, []string{
-			"There is no master", why.StillWorks, why.DoesNotWork, "a - yes 192.0.2.1:1516 - - - no answer", "b candidate yes 192.0.2.2:1516 4 2 1m0s well",
+			"There is no master", health.StillWorks, health.DoesNotWork, "a - yes 192.0.2.1:1516 - - - no answer", "b candidate yes 192.0.2.2:1516 4 2 1m0s well",
 		}},
 		{"elected", failover.Report{Replica: elected}, false, []string{
 			"c is the master", "no Still works", "- the disk is full", "c 4 0s ago a failed a 1 1h0m ago founded",

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // AgentsTable formats agents as a table.
@@ -16,8 +16,8 @@ func AgentsTable(agents []Agent, width int) string {
 	for _, a := range agents {
 		rows = append(rows, []string{a.ID, cmp.Or(a.Name, "-"), cmp.Or(a.IP, "-"), cmp.Or(a.Status, "-"), cmp.Or(a.Version, "-"), cmp.Or(a.Node, "-")})
 	}
-	columns := []screen.Column{{Title: "id", Right: true}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "version"}, {Title: "reports to"}}
-	return screen.Table(columns, rows, width)
+	columns := []terminal.Column{{Title: "id", Right: true}, {Title: "name"}, {Title: "address"}, {Title: "state"}, {Title: "version"}, {Title: "reports to"}}
+	return terminal.Table(columns, rows, width)
 }
 
 // HealthTable formats the health of the nodes as a table, with times relative to now.
@@ -38,7 +38,7 @@ func HealthTable(h nodeinfo.Health, now time.Time, width int) string {
 		}
 		rows = append(rows, row)
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "node"}, {Title: "role"}, {Title: "address", Optional: true}, {Title: "agents", Right: true}, {Title: "keep-alive", Right: true},
 		{Title: "checked", Right: true}, {Title: "sent", Right: true}, {Title: "agent-info", Right: true}, {Title: "groups", Right: true},
 	}, rows, width)

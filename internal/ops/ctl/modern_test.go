@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/why"
 )
 
 var noon = time.Date(2026, 11, 22, 12, 0, 0, 0, time.UTC)
@@ -66,7 +66,7 @@ func TestTables(t *testing.T) {
 }
 
 func TestNodesTable_ShowsAuth(t *testing.T) {
-	reports := []why.Report{{Node: "w"}, {Node: "m", Auth: why.ByIdentity}, {Node: "w", Auth: why.ByKey}}
+	reports := []health.Report{{Node: "w"}, {Node: "m", Auth: health.ByIdentity}, {Node: "w", Auth: health.ByKey}}
 	got := strings.Join(strings.Fields(NodesTable(WithReports([]nodeinfo.Node{{Name: "m"}, {Name: "w"}}, reports), 0)), " ")
 	if !strings.Contains(got, "version auth") || !strings.HasSuffix(got, "m identity w key") {
 		t.Errorf("table %q", got)

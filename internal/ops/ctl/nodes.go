@@ -9,16 +9,16 @@ import (
 	"strings"
 
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
-	"testudo/internal/cluster/exchange/rollout"
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/platform/screen"
+	"testudo/internal/cluster/exchange/noderestart"
+	"testudo/internal/platform/terminal"
 )
 
 // Node is a connected node, with the facts that only a Testudo master reports.
 type Node struct {
 	nodeinfo.Node
-	Auth why.Auth `json:"auth,omitempty"`
+	Auth health.Auth `json:"auth,omitempty"`
 	// Settings is current, own, restart, failed or behind, or empty if the node doesn't tell.
 	Settings     string   `json:"settings,omitempty"`
 	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings
@@ -43,12 +43,12 @@ func WithLoads(nodes []Node, report balance.Report) []Node {
 
 // WithReports completes a list of nodes from the master's reports, which may be missing. It
 // leaves Auth empty unless the cluster has identities.
-func WithReports(nodes []nodeinfo.Node, reports []why.Report) []Node {
-	auth, list := map[string]why.Auth{}, make([]Node, len(nodes))
+func WithReports(nodes []nodeinfo.Node, reports []health.Report) []Node {
+	auth, list := map[string]health.Auth{}, make([]Node, len(nodes))
 	for _, r := range reports {
 		auth[r.Node] = cmp.Or(auth[r.Node], r.Auth)
 	}
-	if !slices.Contains(slices.Collect(maps.Values(auth)), why.ByIdentity) {
+	if !slices.Contains(slices.Collect(maps.Values(auth)), health.ByIdentity) {
 		clear(auth)
 	}
 	for i, n := range nodes {
@@ -58,7 +58,7 @@ func WithReports(nodes []nodeinfo.Node, reports []why.Report) []Node {
 }
 
 // WithStates adds to each node what report knows about its settings.
-func WithStates(nodes []Node, report rollout.Report) []Node {
+func WithStates(nodes []Node, report noderestart.Report) []Node {
 	rows := slices.Clone(nodes)
 	for i, n := range nodes {
 		s, ok := stateOf(report, n.Name)
@@ -80,11 +80,11 @@ func WithStates(nodes []Node, report rollout.Report) []Node {
 	return rows
 }
 
-func stateOf(report rollout.Report, name string) (_ rollout.State, connected bool) {
-	if i := slices.IndexFunc(report.Nodes, func(s rollout.State) bool { return s.Node == name }); i >= 0 {
+func stateOf(report noderestart.Report, name string) (_ noderestart.State, connected bool) {
+	if i := slices.IndexFunc(report.Nodes, func(s noderestart.State) bool { return s.Node == name }); i >= 0 {
 		return report.Nodes[i], true
 	}
-	return rollout.State{}, false
+	return noderestart.State{}, false
 }
 
 // NodesTable formats nodes as a table. If the settings of a node aren't current, it adds a column
@@ -108,13 +108,13 @@ func NodesTable(nodes []Node, width int) string {
 			note(n, " doesn't follow the master's settings; see ", "settings.follow")
 		}
 	}
-	columns := []screen.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}
+	columns := []terminal.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
 		rows[i] = []string{n.Name, n.Type, n.Address, n.Version}
 	}
 	addColumn := func(title string, value func(Node) string) {
-		columns = append(columns, screen.Column{Title: title})
+		columns = append(columns, terminal.Column{Title: title})
 		for i, n := range nodes {
 			rows[i] = append(rows[i], cmp.Or(value(n), "-"))
 		}
@@ -138,7 +138,7 @@ func NodesTable(nodes []Node, width int) string {
 			note(n, " is drained, and takes no agents until ", fmt.Sprintf("'testudo ctl undrain %s'", n.Name))
 		}
 	}
-	table := screen.Table(columns, rows, width)
+	table := terminal.Table(columns, rows, width)
 	if notes.Len() == 0 {
 		return table
 	}

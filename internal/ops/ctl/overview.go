@@ -9,18 +9,18 @@ import (
 	"strings"
 
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/node/failover"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Overview is the state of a cluster as one of its nodes sees it.
 type Overview struct {
-	Nodes    []NodeState   `json:"nodes"`    // the master first, then by name
-	Problems []why.Finding `json:"problems"` // the most severe first
-	Notes    []string      `json:"notes,omitempty"`
-	// Unchecked lists the nodes that may have further problems; see why.Assessment.
+	Nodes    []NodeState      `json:"nodes"`    // the master first, then by name
+	Problems []health.Finding `json:"problems"` // the most severe first
+	Notes    []string         `json:"notes,omitempty"`
+	// Unchecked lists the nodes that may have further problems; see health.Assessment.
 	Unchecked []string `json:"unchecked,omitempty"`
 
 	facts []string // what the asked node does
@@ -28,14 +28,14 @@ type Overview struct {
 
 // NodeState is one node of an [Overview]. Unknown values are empty.
 type NodeState struct {
-	Node    string       `json:"node"`
-	Role    string       `json:"role,omitempty"` // master, standby, worker or witness
-	State   why.Standing `json:"state"`
-	Address string       `json:"address,omitempty"`
-	Version string       `json:"version,omitempty"`
-	Agents  *int         `json:"agents,omitempty"` // active agents
+	Node    string          `json:"node"`
+	Role    string          `json:"role,omitempty"` // master, standby, worker or witness
+	State   health.Standing `json:"state"`
+	Address string          `json:"address,omitempty"`
+	Version string          `json:"version,omitempty"`
+	Agents  *int            `json:"agents,omitempty"` // active agents
 
-	DiskDays *reserve.Days `json:"disk_days,omitempty"` // how long its disks last
+	DiskDays *diskreserve.Days `json:"disk_days,omitempty"` // how long its disks last
 }
 
 // Overview asks the node about all nodes. own is its answer to [Client.Status].
@@ -44,7 +44,7 @@ func (c *Client) Overview(ctx context.Context, own Status) (Overview, error) {
 	if err != nil {
 		return Overview{}, err
 	}
-	verdict := why.Assess(reports)
+	verdict := health.Assess(reports)
 	o := Overview{
 		Nodes:     []NodeState{{Node: own.Node, Role: own.Role}},
 		Problems:  asFindings(verdict.Problems),
@@ -89,10 +89,10 @@ func (o *Overview) addDetails(ctx context.Context, c *Client) {
 }
 
 // addNotes adds the notes of the asked node. One with a name deserves attention, so it stands below the table.
-func (o *Overview) addNotes(own why.Report) {
+func (o *Overview) addNotes(own health.Report) {
 	for _, f := range own.Findings {
 		switch {
-		case f.Severity != why.Note:
+		case f.Severity != health.Note:
 		case f.Name != "":
 			o.Notes = append(o.Notes, f.Text)
 		default:
@@ -102,8 +102,8 @@ func (o *Overview) addNotes(own why.Report) {
 }
 
 // asFindings returns problems as findings whose texts name their nodes.
-func asFindings(problems []why.Problem) []why.Finding {
-	findings := make([]why.Finding, len(problems))
+func asFindings(problems []health.Problem) []health.Finding {
+	findings := make([]health.Finding, len(problems))
 	for i, p := range problems {
 		findings[i] = p.Finding
 		findings[i].Text = p.Line()
@@ -143,7 +143,7 @@ func (o *Overview) addMembers(election failover.Report) {
 			n.Role = "standby"
 		}
 		n.Address = strings.TrimSuffix(address, ":1516")
-		n.State = cmp.Or(n.State, why.IsUnknown)
+		n.State = cmp.Or(n.State, health.IsUnknown)
 	}
 	if election.Replica == nil || election.Replica.Removed {
 		for _, m := range election.Masters {
@@ -152,12 +152,12 @@ func (o *Overview) addMembers(election failover.Report) {
 		return
 	}
 	members := election.Replica.Members
-	if f, ok := why.CheckMemberCount(len(members)); !ok {
+	if f, ok := health.CheckMemberCount(len(members)); !ok {
 		o.facts = append(o.facts, f.Text)
 	}
 	for _, m := range members {
 		if n := o.node(m.Name); n.State == "" && !m.Reachable { // without a master, only the election knows
-			n.State = why.IsSilent
+			n.State = health.IsSilent
 		}
 		add(m.Name, m.Address, m.Witness)
 	}
@@ -179,18 +179,18 @@ func (o Overview) NodesText(width int) string {
 		if n.Agents != nil {
 			agents = strconv.Itoa(*n.Agents)
 		}
-		if len(o.Nodes) <= maxRows || n.Role != "worker" || n.State != why.IsWell {
+		if len(o.Nodes) <= maxRows || n.Role != "worker" || n.State != health.IsWell {
 			rows = append(rows, []string{
 				n.Node,
 				cmp.Or(n.Role, "-"),
-				string(cmp.Or(n.State, why.IsUnknown)),
+				string(cmp.Or(n.State, health.IsUnknown)),
 				cmp.Or(n.Address, "-"),
 				cmp.Or(n.Version, "-"),
 				agents,
 			})
 		}
 	}
-	columns := []screen.Column{
+	columns := []terminal.Column{
 		{Title: "node"},
 		{Title: "role"},
 		{Title: "state"},
@@ -198,7 +198,7 @@ func (o Overview) NodesText(width int) string {
 		{Title: "version", Optional: true},
 		{Title: "active agents", Right: true},
 	}
-	b.WriteString("\n" + screen.Table(columns, rows, width))
+	b.WriteString("\n" + terminal.Table(columns, rows, width))
 	if hidden := len(o.Nodes) - len(rows); hidden > 0 {
 		fmt.Fprintf(&b, "Further workers that are well: %d; 'testudo ctl nodes' lists them.\n", hidden)
 	}
@@ -223,7 +223,7 @@ func (o Overview) DiskText() string {
 }
 
 // ProblemsText formats problems, one on each line.
-func ProblemsText(problems []why.Finding) string {
+func ProblemsText(problems []health.Finding) string {
 	var b strings.Builder
 	for _, f := range problems[:min(len(problems), maxRows)] {
 		fmt.Fprintf(&b, "%2s %s\n", mark(f), printable(f.Text))

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // PromotionText shows the state of each member's log, and explains what may be lost if the
@@ -89,7 +89,7 @@ func logsTable(members []replica.Member, now time.Time, width int) string {
 		}
 		rows[i] = []string{m.Name, memberRole(m), log, lag, Ago(now, m.LastContact), memberHealth(m)}
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "node"},
 		{Title: "role"},
 		{Title: "last entry", Right: true},

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 )
 
 // ReconnectTime is the longest wait of Interrupt. A Wazuh worker tries to connect every 10 s.
@@ -21,7 +21,7 @@ const rollCallTimeout = 5 * time.Second
 func (c *Client) Interrupt(ctx context.Context, timeout time.Duration, progress func(string), step func() error) error {
 	asking, cancel := context.WithTimeout(ctx, rollCallTimeout)
 	defer cancel()
-	before, _ := c.Restart(asking, rollout.Request{}) // without an answer, there is no worker to wait for
+	before, _ := c.Restart(asking, noderestart.Request{}) // without an answer, there is no worker to wait for
 	if err := step(); err != nil || len(before.Nodes) < 2 {
 		return err
 	}
@@ -33,8 +33,8 @@ func (c *Client) Interrupt(ctx context.Context, timeout time.Duration, progress 
 }
 
 // awaitNodes waits until the nodes of an earlier report are connected again, and ready if they were.
-func (r *Rollout) awaitNodes(ctx context.Context, before rollout.Report) error {
-	return r.poll(ctx, rollout.Request{}, func(now rollout.Report) string {
+func (r *Rollout) awaitNodes(ctx context.Context, before noderestart.Report) error {
+	return r.poll(ctx, noderestart.Request{}, func(now noderestart.Report) string {
 		var obstacles []string
 		for _, was := range before.Nodes {
 			state, connected := stateOf(now, was.Node)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -16,11 +16,11 @@ import (
 type restartingMaster struct {
 	mu      sync.Mutex
 	run     string
-	workers []rollout.State
-	later   [][]rollout.State // the workers of each report after the restart; the last ones stay
+	workers []noderestart.State
+	later   [][]noderestart.State // the workers of each report after the restart; the last ones stay
 }
 
-func (m *restartingMaster) handle(_ context.Context, r rollout.Request) (rollout.Report, error) {
+func (m *restartingMaster) handle(_ context.Context, r noderestart.Request) (noderestart.Report, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if r.Restart == "m" {
@@ -28,21 +28,21 @@ func (m *restartingMaster) handle(_ context.Context, r rollout.Request) (rollout
 	} else if m.run == "second" && len(m.later) > 0 {
 		m.workers, m.later = m.later[0], m.later[1:]
 	}
-	own := rollout.State{Node: "m", Run: m.run, Ready: true}
-	return rollout.Report{Nodes: append([]rollout.State{own}, m.workers...)}, nil
+	own := noderestart.State{Node: "m", Run: m.run, Ready: true}
+	return noderestart.Report{Nodes: append([]noderestart.State{own}, m.workers...)}, nil
 }
 
 func (m *restartingMaster) serve(t *testing.T) *Client {
 	m.run = "first"
-	handlers := operator.Handlers{rollout.Command.Name: operator.Handle(rollout.Command, m.handle)}
+	handlers := operator.Handlers{noderestart.Command.Name: operator.Handle(noderestart.Command, m.handle)}
 	return New(serveHome(t, localsock.Commands{Operator: handlers}))
 }
 
 func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
-	ready := rollout.State{Node: "w", Run: "first", Ready: true}
-	starting := rollout.State{Node: "w", Run: "first"}
-	wazuh := rollout.State{Node: "z", Unsupported: "it runs Wazuh"}
-	frozen := rollout.State{Node: "f", Unknown: "timeout"}
+	ready := noderestart.State{Node: "w", Run: "first", Ready: true}
+	starting := noderestart.State{Node: "w", Run: "first"}
+	wazuh := noderestart.State{Node: "z", Unsupported: "it runs Wazuh"}
+	frozen := noderestart.State{Node: "f", Unknown: "timeout"}
 	restarts := map[string]func(*testing.T, *Client) error{
 		"rollout": func(t *testing.T, c *Client) error {
 			r := Rollout{Client: c, Names: []string{"m"}, Timeout: time.Minute, Progress: func(string) {}}
@@ -50,7 +50,7 @@ func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
 		},
 		"interrupt": func(t *testing.T, c *Client) error {
 			return c.Interrupt(t.Context(), ReconnectTime, func(line string) { t.Error(line) }, func() error {
-				_, err := c.Restart(t.Context(), rollout.Request{Restart: "m"})
+				_, err := c.Restart(t.Context(), noderestart.Request{Restart: "m"})
 				return err
 			})
 		},
@@ -59,8 +59,8 @@ func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := &restartingMaster{
-				workers: []rollout.State{frozen, ready, wazuh},
-				later:   [][]rollout.State{nil, nil, {ready}, {starting, wazuh}, {ready, wazuh}},
+				workers: []noderestart.State{frozen, ready, wazuh},
+				later:   [][]noderestart.State{nil, nil, {ready}, {starting, wazuh}, {ready, wazuh}},
 			}
 			if err := restart(t, m.serve(t)); err != nil {
 				t.Fatal(err)
@@ -75,7 +75,7 @@ func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
 }
 
 func TestRollout_NamesAWorkerThatStaysAway(t *testing.T) {
-	m := &restartingMaster{workers: []rollout.State{{Node: "w", Run: "first", Ready: true}}, later: [][]rollout.State{nil}}
+	m := &restartingMaster{workers: []noderestart.State{{Node: "w", Run: "first", Ready: true}}, later: [][]noderestart.State{nil}}
 	r := Rollout{Client: m.serve(t), Names: []string{"m"}, Timeout: time.Nanosecond, Progress: func(string) {}}
 	err := r.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "w isn't connected") {

@@ -5,15 +5,15 @@ import (
 	"fmt"
 	"io/fs"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // WithRemedy appends advice on how to fix err, if err is a known error. dir is the
 // directory or URL of the node that returned it.
 func WithRemedy(err error, dir string) error {
-	var f *fault.Error
+	var f *errcode.Error
 	switch {
-	case fault.Has(err, fault.NotRunning):
+	case errcode.Has(err, errcode.NotRunning):
 		return fmt.Errorf("no node answers in %s: start it, or run 'testudo doctor' to find the problem", dir)
 	case errors.Is(err, fs.ErrPermission):
 		return fmt.Errorf("can't connect to the node in %s (%w): run this as root, or as the account that runs the node",
@@ -24,11 +24,11 @@ func WithRemedy(err error, dir string) error {
 	case errors.Is(err, ErrClosed):
 		return fmt.Errorf("%w. The node in %s closed the connection without an answer: "+
 			"it is shutting down or has too many clients (local.connections in etc/testudo.yaml); see its log", err, dir)
-	case fault.Has(err, fault.NotConnected):
+	case errcode.Has(err, errcode.NotConnected):
 		return fmt.Errorf("%w; 'testudo doctor' shows the reason", err)
-	case fault.Has(err, fault.NodeAbsent):
+	case errcode.Has(err, errcode.NodeAbsent):
 		return fmt.Errorf("%w; 'testudo ctl nodes' lists the connected nodes", err)
-	case errors.As(err, &f) && f.Code == fault.NoScanner && f.Extra != nil: // the reason has its own remedy
+	case errors.As(err, &f) && f.Code == errcode.NoScanner && f.Extra != nil: // the reason has its own remedy
 		return err
 	case errors.As(err, &f) && f.Code.Advice() != "":
 		return fmt.Errorf("%w. %s", err, f.Code.Advice())

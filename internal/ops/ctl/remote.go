@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/feature/sourcewatch"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/lifecycle"
@@ -48,7 +48,7 @@ func (c *Client) IsRemote() bool { return c.remote != nil }
 // needsOperation reports whether a remote node has refused a command that an operation of Wazuh's
 // API can replace.
 func (c *Client) needsOperation(err error) bool {
-	return c.IsRemote() && (errors.Is(err, ErrTooOld) || fault.Has(err, fault.PermissionDenied))
+	return c.IsRemote() && (errors.Is(err, ErrTooOld) || errcode.Has(err, errcode.PermissionDenied))
 }
 
 // Files returns the state of the synchronised files: the master's view if the node is remote, and
@@ -73,7 +73,7 @@ func (c *Client) pause(ctx context.Context) bool {
 func isDenied(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
 	isRefused := ok && (refusal.Status == http.StatusUnauthorized || refusal.Status == http.StatusForbidden)
-	return isRefused || fault.Has(err, fault.PermissionDenied)
+	return isRefused || errcode.Has(err, errcode.PermissionDenied)
 }
 
 // isCutOff reports whether a remote request has lost its way to the master, or its way back.
@@ -81,7 +81,7 @@ func isCutOff(err error) bool {
 	_, broken := errors.AsType[*url.Error](err)
 	refusal, ok := errors.AsType[*client.Error](err)
 	isServerError := ok && refusal.Status >= http.StatusInternalServerError
-	lostMaster := fault.Has(err, fault.MasterChanged) || fault.Has(err, fault.NotConnected) || fault.Has(err, fault.APITimeout)
+	lostMaster := errcode.Has(err, errcode.MasterChanged) || errcode.Has(err, errcode.NotConnected) || errcode.Has(err, errcode.APITimeout)
 	return broken || isServerError || lostMaster
 }
 

@@ -6,13 +6,13 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/platform/screen"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/spelling"
+	"testudo/internal/platform/terminal"
 )
 
 // WhyText formats reports and their findings as text, with times relative to now.
-func WhyText(reports []why.Report, now time.Time) string {
+func WhyText(reports []health.Report, now time.Time) string {
 	var b strings.Builder
 	for i, r := range reports {
 		if i > 0 {
@@ -30,20 +30,20 @@ func WhyText(reports []why.Report, now time.Time) string {
 }
 
 // OthersText lists the problems of the connected nodes other than self, or returns "".
-func OthersText(reports []why.Report, self string) string {
-	problems := asFindings(why.Assess(reports).Problems)
-	problems = slices.DeleteFunc(problems, func(f why.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
+func OthersText(reports []health.Report, self string) string {
+	problems := asFindings(health.Assess(reports).Problems)
+	problems = slices.DeleteFunc(problems, func(f health.Finding) bool { return f.Node == self || f.Kind != "" || f.Election })
 	if len(problems) == 0 {
 		return ""
 	}
 	return "\nOther nodes have problems; 'testudo doctor NODE' shows the remedies.\n" + ProblemsText(problems)
 }
 
-func mark(f why.Finding) string {
-	return map[why.Severity]string{why.Critical: "!!", why.Warning: " !"}[f.Severity]
+func mark(f health.Finding) string {
+	return map[health.Severity]string{health.Critical: "!!", health.Warning: " !"}[f.Severity]
 }
 
-func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
+func writeFinding(b *strings.Builder, f health.Finding, now time.Time) {
 	fmt.Fprintf(b, "%2s %s\n", mark(f), printable(f.Text))
 	if f.Since != nil {
 		fmt.Fprintf(b, "     since:     %s\n", formatMoment(now, *f.Since))
@@ -61,7 +61,7 @@ func writeFinding(b *strings.Builder, f why.Finding, now time.Time) {
 
 // StatesTable formats reports as a table that shows each node's state and worst
 // finding.
-func StatesTable(reports []why.Report, now time.Time, width int) string {
+func StatesTable(reports []health.Report, now time.Time, width int) string {
 	rows := make([][]string, 0, len(reports))
 	for _, r := range reports {
 		since := "-"
@@ -69,12 +69,12 @@ func StatesTable(reports []why.Report, now time.Time, width int) string {
 		if r.Since != nil {
 			since = Ago(now, *r.Since)
 		}
-		if len(r.Findings) > 0 && r.Findings[0].Severity != why.Note {
+		if len(r.Findings) > 0 && r.Findings[0].Severity != health.Note {
 			worst = r.Findings[0].Text
 		}
 		rows = append(rows, []string{r.Node, string(r.State), since, r.ToldBy, worst})
 	}
-	return screen.Table([]screen.Column{
+	return terminal.Table([]terminal.Column{
 		{Title: "node"},
 		{Title: "state"},
 		{Title: "for", Right: true},

@@ -6,19 +6,19 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/fault"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/errcode"
 )
 
 func TestWhyText(t *testing.T) {
 	t.Setenv("TZ", "UTC")
 	since := at(-60)
-	reports := []why.Report{
-		{Node: "w1", ToldBy: "m", State: why.Gone, Since: &since, Summary: "w1 is no longer connected.", Findings: []why.Finding{
-			{Severity: why.Critical, Text: "It ended: \x1b[2J.", Since: &since, Code: fault.Decrypt, Waits: "the worker", Remedy: "Look."},
-			{Severity: why.Note, Text: "It was there."},
+	reports := []health.Report{
+		{Node: "w1", ToldBy: "m", State: health.Gone, Since: &since, Summary: "w1 is no longer connected.", Findings: []health.Finding{
+			{Severity: health.Critical, Text: "It ended: \x1b[2J.", Since: &since, Code: errcode.Decrypt, Waits: "the worker", Remedy: "Look."},
+			{Severity: health.Note, Text: "It was there."},
 		}},
-		{Node: "x", ToldBy: "m", State: why.Unknown, Summary: "No node.", Known: []string{"m", "w1"}},
+		{Node: "x", ToldBy: "m", State: health.Unknown, Summary: "No node.", Known: []string{"m", "w1"}},
 	}
 	want := `w1 is no longer connected. (m says)
 !! It ended: ?[2J.
@@ -44,14 +44,14 @@ Known nodes: m, w1
 }
 
 func TestProblemsText(t *testing.T) {
-	absent := why.Finding{Severity: why.Warning, Kind: why.AbsentWorker, Node: "gone", Text: "Worker gone is absent."}
-	reports := []why.Report{
-		{Node: "gone", ToldBy: "m", State: why.Gone, Findings: []why.Finding{{Severity: why.Critical, Text: "Its session ended."}}},
-		{Node: "m", ToldBy: "m", State: why.Behind, Findings: []why.Finding{absent, {Severity: why.Note, Text: "It works."}}},
-		{Node: "full", ToldBy: "m", State: why.Behind, Findings: []why.Finding{{Severity: why.Critical, Text: "On full: No space."}}},
-		{Node: "frozen", ToldBy: "m", State: why.Well, Silent: true},
+	absent := health.Finding{Severity: health.Warning, Kind: health.AbsentWorker, Node: "gone", Text: "Worker gone is absent."}
+	reports := []health.Report{
+		{Node: "gone", ToldBy: "m", State: health.Gone, Findings: []health.Finding{{Severity: health.Critical, Text: "Its session ended."}}},
+		{Node: "m", ToldBy: "m", State: health.Behind, Findings: []health.Finding{absent, {Severity: health.Note, Text: "It works."}}},
+		{Node: "full", ToldBy: "m", State: health.Behind, Findings: []health.Finding{{Severity: health.Critical, Text: "On full: No space."}}},
+		{Node: "frozen", ToldBy: "m", State: health.Well, Silent: true},
 	}
-	problems := asFindings(why.Assess(reports).Problems)
+	problems := asFindings(health.Assess(reports).Problems)
 	want := "!! full: No space.\n ! Worker gone is absent.\n ! frozen is connected, but doesn't answer the master in time.\n"
 	if got := ProblemsText(problems); got != want {
 		t.Errorf("got\n%s", got)

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 )
 
 // Restart returns the state of the nodes' settings, and begins a restart if request names a node.
-func (c *Client) Restart(ctx context.Context, request rollout.Request) (report rollout.Report, err error) {
-	report, err = Send(ctx, c, rollout.Command, request)
+func (c *Client) Restart(ctx context.Context, request noderestart.Request) (report noderestart.Report, err error) {
+	report, err = Send(ctx, c, noderestart.Command, request)
 	if err == nil && len(report.Nodes) == 0 {
 		err = errors.New("the master lists no nodes")
 	}
@@ -35,13 +35,13 @@ type Rollout struct {
 // Run restarts the nodes, the master last. It stops at the first node that doesn't come back
 // with its new settings.
 func (r *Rollout) Run(ctx context.Context) error {
-	report, err := r.Client.Restart(ctx, rollout.Request{Settle: true})
+	report, err := r.Client.Restart(ctx, noderestart.Request{Settle: true})
 	if err != nil {
 		return err
 	}
 	if len(r.Names) == 0 && arriving(report) != "" { // that node may need a restart in a moment
 		r.Progress("Waiting, because " + arriving(report) + ".")
-		if err := r.poll(ctx, rollout.Request{}, func(now rollout.Report) string { report = now; return arriving(now) }); err != nil {
+		if err := r.poll(ctx, noderestart.Request{}, func(now noderestart.Report) string { report = now; return arriving(now) }); err != nil {
 			return fmt.Errorf("nothing was restarted: %w; see its log, or name the nodes to restart", err)
 		}
 	}
@@ -51,13 +51,13 @@ func (r *Rollout) Run(ctx context.Context) error {
 	}
 	if wait := blocked(report, names); wait != "" {
 		r.Progress("Waiting, because " + wait + ".")
-		obstacle := func(now rollout.Report) string { return blocked(now, names) }
-		if err := r.poll(ctx, rollout.Request{Settle: true}, obstacle); err != nil {
+		obstacle := func(now noderestart.Report) string { return blocked(now, names) }
+		if err := r.poll(ctx, noderestart.Request{Settle: true}, obstacle); err != nil {
 			return fmt.Errorf("nothing was restarted: %w", err)
 		}
 	}
 	err = r.restartEach(ctx, report, names)
-	if now, err := r.Client.Restart(ctx, rollout.Request{}); err == nil && now.Nodes[0].Node != report.Nodes[0].Node {
+	if now, err := r.Client.Restart(ctx, noderestart.Request{}); err == nil && now.Nodes[0].Node != report.Nodes[0].Node {
 		r.Progress(fmt.Sprintf("The master is now %s. Edit settings and rules there; an edit on %s would be undone.",
 			now.Nodes[0].Node, report.Nodes[0].Node))
 	}
@@ -71,7 +71,7 @@ func (r *Rollout) Run(ctx context.Context) error {
 }
 
 // restartEach restarts the named nodes in order, and stops at the first failure.
-func (r *Rollout) restartEach(ctx context.Context, report rollout.Report, names []string) error {
+func (r *Rollout) restartEach(ctx context.Context, report noderestart.Report, names []string) error {
 	for i, name := range names {
 		began := time.Now()
 		r.Progress(fmt.Sprintf("Restarting %s (%d of %d).", name, i+1, len(names)))
@@ -89,7 +89,7 @@ func (r *Rollout) restartEach(ctx context.Context, report rollout.Report, names 
 }
 
 // blocked describes the first of the named nodes that the election can't spare, or returns "".
-func blocked(report rollout.Report, names []string) string {
+func blocked(report noderestart.Report, names []string) string {
 	for _, name := range names {
 		if reason := report.Blocked[name]; reason != "" {
 			return name + " can't restart: " + reason
@@ -99,7 +99,7 @@ func blocked(report rollout.Report, names []string) string {
 }
 
 // arriving describes the first node that is still taking the master's settings, or returns "".
-func arriving(report rollout.Report) string {
+func arriving(report noderestart.Report) string {
 	for _, s := range report.Nodes {
 		if s.Arriving {
 			return s.Node + " hasn't applied the master's settings yet"
@@ -109,7 +109,7 @@ func arriving(report rollout.Report) string {
 }
 
 // choose returns the nodes to restart, in order.
-func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
+func (r *Rollout) choose(report noderestart.Report) (names []string, _ error) {
 	for _, name := range r.Names {
 		if slices.Contains(report.Witnesses, name) {
 			return nil, fmt.Errorf("%s is a witness, so nothing was restarted; run 'testudo restart' on its machine", name)
@@ -139,10 +139,10 @@ func (r *Rollout) choose(report rollout.Report) (names []string, _ error) {
 }
 
 // restart restarts the node that had the state before, and waits until it is ready.
-func (r *Rollout) restart(ctx context.Context, before rollout.State) error {
+func (r *Rollout) restart(ctx context.Context, before noderestart.State) error {
 	name := before.Node
 	lastWait := ""
-	err := r.poll(ctx, rollout.Request{Restart: name, Run: before.Run}, func(report rollout.Report) string {
+	err := r.poll(ctx, noderestart.Request{Restart: name, Run: before.Run}, func(report noderestart.Report) string {
 		if report.Wait != "" && report.Wait != lastWait {
 			lastWait = report.Wait
 			r.Progress(fmt.Sprintf("%s waits: %s.", name, lastWait))
@@ -152,8 +152,8 @@ func (r *Rollout) restart(ctx context.Context, before rollout.State) error {
 	if err != nil {
 		return fmt.Errorf("can't restart %s: %w", name, err)
 	}
-	var after rollout.State
-	err = r.poll(ctx, rollout.Request{}, func(report rollout.Report) string {
+	var after noderestart.State
+	err = r.poll(ctx, noderestart.Request{}, func(report noderestart.Report) string {
 		after, _ = stateOf(report, name)
 		switch {
 		case after.Run == "":
@@ -177,7 +177,7 @@ func (r *Rollout) restart(ctx context.Context, before rollout.State) error {
 
 // poll repeats a request until obstacleIn returns "". It keeps trying while the node that it asks restarts
 // or the master changes. After Timeout, it returns the last obstacle.
-func (r *Rollout) poll(ctx context.Context, request rollout.Request, obstacleIn func(rollout.Report) string) error {
+func (r *Rollout) poll(ctx context.Context, request noderestart.Request, obstacleIn func(noderestart.Report) string) error {
 	for deadline := time.Now().Add(r.Timeout); ; {
 		report, err := r.Client.Restart(ctx, request)
 		if err == nil {

@@ -10,20 +10,20 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/transport/operator"
 )
 
 func TestRollout_WaitsForASlowFollower(t *testing.T) {
 	for _, arrives := range []bool{true, false} {
 		var mu sync.Mutex
-		slow := rollout.State{Node: "w", Run: "first", Ready: true, Behind: "they haven't arrived yet", Arriving: true}
-		home := serveHome(t, localsock.Commands{Operator: operator.Handlers{rollout.Command.Name: func(_ context.Context, payload []byte) ([]byte, error) {
+		slow := noderestart.State{Node: "w", Run: "first", Ready: true, Behind: "they haven't arrived yet", Arriving: true}
+		home := serveHome(t, localsock.Commands{Operator: operator.Handlers{noderestart.Command.Name: func(_ context.Context, payload []byte) ([]byte, error) {
 			mu.Lock()
 			defer mu.Unlock()
-			answer, err := json.Marshal(rollout.Report{Nodes: []rollout.State{{Node: "m", Run: "first", Ready: true}, slow}})
+			answer, err := json.Marshal(noderestart.Report{Nodes: []noderestart.State{{Node: "m", Run: "first", Ready: true}, slow}})
 			if strings.Contains(string(payload), `"w"`) {
-				slow = rollout.State{Node: "w", Run: "second", Ready: true}
+				slow = noderestart.State{Node: "w", Run: "second", Ready: true}
 			} else if arrives && slow.Arriving {
 				slow.Behind, slow.Arriving, slow.NeedsRestart = "", false, []string{"log.format"}
 			}

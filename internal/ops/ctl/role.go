@@ -10,11 +10,11 @@ import (
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ErrStoppedMember is returned by FindRole for a master-eligible node that isn't running.
@@ -65,7 +65,7 @@ func FindRole(ctx context.Context, cfg *config.Config) (role config.Role, electe
 	switch {
 	case err == nil:
 		return config.Role(running.Type), true, nil
-	case !fault.Has(err, fault.NotRunning):
+	case !errcode.Has(err, errcode.NotRunning):
 		return "", true, err
 	case HasJoined(cfg):
 		return "", true, ErrStoppedMember
@@ -100,7 +100,7 @@ func RunOnMaster(ctx context.Context, dir string) string {
 	if !identity.Exists(dir) {
 		return "run this on the master, which sends the change to the workers"
 	}
-	return "run this on the master, " + masterName(ctx, dir) + ", " + fault.OrLogIn
+	return "run this on the master, " + masterName(ctx, dir) + ", " + errcode.OrLogIn
 }
 
 // EditNote warns that edits of the cluster's files in the home dir don't last. It returns "" on the
@@ -127,7 +127,7 @@ func masterName(ctx context.Context, dir string) string {
 	nodes, _ := New(dir).Nodes(ctx, nil) // ignore the error: the node may be stopped
 	for _, n := range nodes {
 		if n.Type == string(config.Master) {
-			master = screen.Printable(n.Name)
+			master = terminal.Printable(n.Name)
 		}
 	}
 	return master

@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // ErrTooOld is returned for a command that the node or its master doesn't know.
@@ -18,10 +18,10 @@ var ErrTooOld = errors.New("the node or its master runs Wazuh or an older Testud
 // only the reason, because its code would suggest an internal error.
 func Send[R, A any](ctx context.Context, c *Client, cmd operator.Command[R, A], request R) (A, error) {
 	answer, err := operator.Call(ctx, c.sender(cmd.Spec()), cmd, request)
-	if why.IsUnknownCommand(err) {
+	if health.IsUnknownCommand(err) {
 		return answer, ErrTooOld
 	}
-	if f, ok := errors.AsType[*fault.Error](err); ok && f.Code == fault.Unspecified {
+	if f, ok := errors.AsType[*errcode.Error](err); ok && f.Code == errcode.Unspecified {
 		if reason, ok := f.Extra.(string); ok {
 			return answer, errors.New(reason)
 		}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/status"
 )
 
@@ -23,7 +23,7 @@ type Status struct {
 // such as a Wazuh node, only Node and Role are set.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	answer, err := c.ask(ctx, localsock.GetStatus, nil)
-	if why.IsUnknownCommand(err) {
+	if health.IsUnknownCommand(err) {
 		cfg, err := c.Config(ctx)
 		return Status{Node: cfg.Node, Role: cfg.Type}, err
 	}

@@ -7,7 +7,7 @@ import (
 	"io"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Target is the node that a command works on.
@@ -54,7 +54,7 @@ func (t Target) Way(ctx context.Context, p Purpose) (Way, error) {
 	switch {
 	case t.IsRemote():
 		return ByURL, nil
-	case p == ToRead, p == ToAsk && fault.Has(t.Running(ctx), fault.NotRunning):
+	case p == ToRead, p == ToAsk && errcode.Has(t.Running(ctx), errcode.NotRunning):
 		return ByFiles, nil
 	case p == ToAsk:
 		return ByNode, nil

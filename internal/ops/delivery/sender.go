@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/preflight"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
@@ -64,7 +64,7 @@ func (s *Sender) tellNode(ctx context.Context, r forward.Receipt) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), receiptTime)
 	defer cancel()
-	_, _ = ctl.Send(ctx, ctl.New(s.cfg.Home), report.ReceiptCommand, r) // without it, the warnings only end later
+	_, _ = ctl.Send(ctx, ctl.New(s.cfg.Home), statusview.ReceiptCommand, r) // without it, the warnings only end later
 }
 
 // becomeNodeUser gives up root if the node does, so that files and programs meet the same

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // alerts reports what waits for the destinations of a stopped node. A running node raises
@@ -45,10 +45,10 @@ func (x *exam) alerts(ctx context.Context) {
 			x.fine("No alerts wait for %s.", b.Destination)
 		case b.Expires:
 			x.warn(remedy, "Alerts wait for %s since %s, in %s of files. Those older than %s will be skipped (notifications.max_age).",
-				b.Destination, b.Oldest.Local().Format(time.DateTime), screen.Size(b.Bytes), x.cfg.Testudo.Notifications.MaxAge)
+				b.Destination, b.Oldest.Local().Format(time.DateTime), terminal.Size(b.Bytes), x.cfg.Testudo.Notifications.MaxAge)
 		default:
 			x.warn(remedy, "Alerts wait for %s since %s, in %s of files.",
-				b.Destination, b.Oldest.Local().Format(time.DateTime), screen.Size(b.Bytes))
+				b.Destination, b.Oldest.Local().Format(time.DateTime), terminal.Size(b.Bytes))
 		}
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -21,7 +21,7 @@ func (x *exam) cluster(ctx context.Context) {
 	if !x.answers() || x.isWorker() {
 		return
 	}
-	states, _ := x.client.Restart(ctx, rollout.Request{}) // an older node has no states
+	states, _ := x.client.Restart(ctx, noderestart.Request{}) // an older node has no states
 	for _, s := range states.Nodes {
 		if s.Own && s.Node != x.Node {
 			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.",
@@ -32,7 +32,7 @@ func (x *exam) cluster(ctx context.Context) {
 }
 
 // standbysRefuseKey reports the standbys that would accept the shared key after a failover.
-func (x *exam) standbysRefuseKey(ctx context.Context, states []rollout.State) {
+func (x *exam) standbysRefuseKey(ctx context.Context, states []noderestart.State) {
 	report, _ := x.client.Masters(ctx, failover.Request{Op: failover.OpStatus}) // the "masters" check reports an error
 	if report.Replica == nil {
 		return
@@ -48,7 +48,7 @@ func (x *exam) standbysRefuseKey(ctx context.Context, states []rollout.State) {
 }
 
 // sharedKey reports the nodes that lack the master's current key, or that no node needs the key.
-func (x *exam) sharedKey(ctx context.Context, states []rollout.State) {
+func (x *exam) sharedKey(ctx context.Context, states []noderestart.State) {
 	r, err := x.client.SharedKey(ctx, sharedkey.Request{})
 	if err != nil {
 		return // the node is older, or has just lost its role

@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/ops/ctl"
 )
 
@@ -33,7 +33,7 @@ type Report struct {
 	Running  bool      `json:"running"` // the node's socket accepts connections
 	Worst    Severity  `json:"worst"`
 	Findings []Finding `json:"findings"`
-	// Unchecked lists the nodes that may have further problems; see why.Assessment.
+	// Unchecked lists the nodes that may have further problems; see health.Assessment.
 	Unchecked []string `json:"unchecked,omitempty"`
 }
 
@@ -204,7 +204,7 @@ func (x *exam) configuration(context.Context) {
 	before := len(x.Findings)
 	hasOpenMetrics := false
 	for _, p := range x.problems {
-		if checkup.IsOpenMetrics(p) {
+		if selfcheck.IsOpenMetrics(p) {
 			hasOpenMetrics = true
 			continue
 		}
@@ -213,7 +213,7 @@ func (x *exam) configuration(context.Context) {
 	if x.cfg.Cluster.Disabled && !config.HasErrors(x.problems) {
 		x.fail("Edit etc/ossec.conf; "+preflight.EnableHint(x.cfg)+".",
 			"The cluster is disabled: no node runs with this configuration.").
-			about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
+			about(thisNode, selfcheck.SettingsInvalid.Name, "settings-held")
 	}
 	if len(x.Findings) == before {
 		x.fine("The configuration is valid: %s %s of cluster %s.", ctl.ConfiguredRole(x.cfg), x.Node, x.cfg.Cluster.Name)
@@ -227,18 +227,18 @@ func (x *exam) configuration(context.Context) {
 func (x *exam) addConfigProblem(p config.Problem) {
 	text := strings.TrimSuffix(p.String(), ".") + "."
 	switch {
-	case checkup.IsMissingKey(p) && !identity.Exists(x.Home):
+	case selfcheck.IsMissingKey(p) && !identity.Exists(x.Home):
 		remedy := "If the node joined with a token, restore " + identity.Path + " from a backup. " +
 			"Otherwise correct " + p.File + "; 'testudo node -t' checks it again."
 		x.fail(remedy, "%s", text).
-			quoting(p.Reason()).about(thisNode, checkup.SettingsInvalid.Name, "settings-held", checkup.StartBlocked.Name)
+			quoting(p.Reason()).about(thisNode, selfcheck.SettingsInvalid.Name, "settings-held", selfcheck.StartBlocked.Name)
 	case p.Severity == config.SeverityError:
 		remedy := "Correct " + p.File
 		if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
 			remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
 		}
 		x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).
-			quoting(p.Reason()).about(thisNode, checkup.SettingsInvalid.Name, "settings-held")
+			quoting(p.Reason()).about(thisNode, selfcheck.SettingsInvalid.Name, "settings-held")
 	case p.Severity == config.SeverityWarning:
 		warning := x.warn("Correct it; 'testudo node -t' checks it again.", "%s", text).quoting(p.Reason())
 		if x.cfg.APIError != nil && strings.HasSuffix(p.File, config.APIConfPath) {
@@ -302,7 +302,7 @@ func (x *exam) process(ctx context.Context) {
 		asking, cancel := context.WithTimeout(ctx, x.timeout)
 		cfg, err = x.client.Config(asking)
 		cancel()
-		x.stuck = fault.Has(err, fault.RequestTimeout) || errors.Is(err, ctl.ErrClosed)
+		x.stuck = errcode.Has(err, errcode.RequestTimeout) || errors.Is(err, ctl.ErrClosed)
 		if x.eligible && err == nil {
 			x.Role = cfg.Type
 		}

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolport"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/checkup"
-	"testudo/internal/node/report"
+	"testudo/internal/node/selfcheck"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/confine"
 )
 
@@ -59,7 +59,7 @@ func (x *exam) enrolment(ctx context.Context) {
 
 // openEnrolment warns if other machines can enrol without a password or certificate.
 func (x *exam) openEnrolment() {
-	if open := (report.Exposure{Settings: x.cfg}).Explain(); open.Text != "" {
+	if open := (statusview.Exposure{Settings: x.cfg}).Explain(); open.Text != "" {
 		x.add(enrolmentCheck, Warning, open.Text, open.Remedy)
 	} else if x.cfg.IsEnrolmentOpen() {
 		x.fine("Anyone on this machine can enrol without a password; other machines can't reach %s.", x.cfg.EnrolmentAddress())
@@ -90,7 +90,7 @@ func (x *exam) certificate(now time.Time) {
 	switch {
 	case err != nil:
 		x.fail(remedy, "The certificate for agents cannot be read: %s.", err)
-	case !x.expiry(now, checkup.Certificate{File: auth.Certificate, Effect: checkup.EnrolmentFails, Info: info}):
+	case !x.expiry(now, selfcheck.Certificate{File: auth.Certificate, Effect: selfcheck.EnrolmentFails, Info: info}):
 		x.fine("The certificate for agents is valid until %s, fingerprint %s.",
 			info.NotAfter.UTC().Format(time.DateOnly), info.Fingerprint)
 	}
@@ -110,7 +110,7 @@ func (x *exam) certificate(now time.Time) {
 
 // otherCertificates checks the dates of the certificates that the check of enrolment hasn't seen.
 func (x *exam) otherCertificates(context.Context) {
-	for _, c := range checkup.Certificates(x.cfg) {
+	for _, c := range selfcheck.Certificates(x.cfg) {
 		if c.File != x.cfg.Auth.Certificate || !x.cfg.Enrols() || !x.cfg.Auth.RemoteEnrollment {
 			x.expiry(time.Now(), c)
 		}
@@ -118,10 +118,10 @@ func (x *exam) otherCertificates(context.Context) {
 }
 
 // expiry warns if a certificate isn't valid at the time now or ends soon, and reports whether it did.
-func (x *exam) expiry(now time.Time, c checkup.Certificate) bool {
+func (x *exam) expiry(now time.Time, c selfcheck.Certificate) bool {
 	found := c.Conditions(now)
 	for _, condition := range found {
-		x.addFinding(why.FindingOf(condition))
+		x.addFinding(health.FindingOf(condition))
 	}
 	return len(found) > 0
 }

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/service"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/node/report"
+	"testudo/internal/node/statusview"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -110,7 +110,7 @@ func (x *exam) externalService(ctx context.Context, what, setting, socket string
 		x.warn("Start it, or set "+setting+" to embedded in etc/testudo.yaml.",
 			"%s is left to another program (%s: external), and no process answers at %s: %s.",
 			what, setting, socket, dialReason(err)).
-			about(thisNode, report.ExternalDown.For(setting).Name)
+			about(thisNode, statusview.ExternalDown.For(setting).Name)
 		return
 	}
 	x.fine("%s is left to another program, which answers at %s.", what, socket)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/node/checkup"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/status"
 )
 
@@ -73,12 +73,12 @@ func (f *Finding) quoting(text string) *Finding {
 }
 
 // describes reports whether f has the same fault as p.
-func (x *exam) describes(f *Finding, p why.Problem) bool {
+func (x *exam) describes(f *Finding, p health.Problem) bool {
 	isSame := func(c nodeCondition) bool {
 		return c.name == p.Name && slices.Contains(p.Nodes, cmp.Or(c.node, x.Node))
 	}
-	quote := checkup.WithoutHome(f.quote, x.Home)
-	text := checkup.WithoutHome(p.Text, x.Home)
+	quote := selfcheck.WithoutHome(f.quote, x.Home)
+	text := selfcheck.WithoutHome(p.Text, x.Home)
 	sharesText := quote != "" && (strings.Contains(text, quote) || strings.Contains(quote, text))
 	return slices.ContainsFunc(f.conditions, isSame) || sharesText && slices.Contains(p.Nodes, x.Node)
 }
@@ -99,7 +99,7 @@ func (x *exam) fail(remedy, format string, args ...any) *Finding {
 	return x.add("", Error, fmt.Sprintf(format, args...), remedy)
 }
 
-func (x *exam) addFinding(f why.Finding) {
+func (x *exam) addFinding(f health.Finding) {
 	text := f.Text
 	if f.Since != nil {
 		text += " Since " + f.Since.UTC().Format(time.DateTime+" MST") + "."

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
@@ -37,7 +37,7 @@ func (x *exam) masters(ctx context.Context) {
 		s = report.Replica
 	}
 	x.mastersKey()
-	election := why.DescribeElection(s)
+	election := health.DescribeElection(s)
 	if election == nil {
 		x.ownEntry(s != nil)
 		return
@@ -46,7 +46,7 @@ func (x *exam) masters(ctx context.Context) {
 	if len(s.Members) == 0 {
 		return
 	}
-	if f, ok := why.CheckMemberCount(len(s.Members)); !ok {
+	if f, ok := health.CheckMemberCount(len(s.Members)); !ok {
 		x.addFinding(f)
 	}
 	x.compareList(s.Members)
@@ -83,7 +83,7 @@ func (x *exam) ownEntry(removed bool) {
 		x.warn("Delete its entry, and run 'testudo ctl masters disable'. "+
 			"To add it again, run 'testudo ctl masters add "+x.Node+"' on the master.",
 			"This node was removed from the election, but %s still lists it.", layout.Settings)
-	} else if f, ok := why.CheckMemberCount(len(x.cfg.Testudo.Masters)); !ok {
+	} else if f, ok := health.CheckMemberCount(len(x.cfg.Testudo.Masters)); !ok {
 		x.addFinding(f)
 	}
 }
@@ -124,9 +124,9 @@ func (x *exam) unwellMembers(members []replica.Member, hasMaster bool) {
 		if !m.Reachable {
 			x.warn("Start it or repair the network; 'testudo ctl masters' shows all members.",
 				"The member %s (%s) doesn't answer this node.", m.Name, m.Address).
-				about(m.Name, why.NodeDown.Name)
+				about(m.Name, health.NodeDown.Name)
 		} else if m.Name != x.Node && m.Trouble() != "" && !hasMaster {
-			x.addFinding(why.MemberTrouble(m))
+			x.addFinding(health.MemberTrouble(m))
 		}
 	}
 }
@@ -190,11 +190,11 @@ func (x *exam) anyMaster(ctx context.Context, list []findmaster.Master) {
 		x.fine("The ports of all %d masters answer.", len(list))
 	case len(list):
 		x.fail(remedy+" "+member.MovedRemedy, "None of the masters can be reached: %s.", strings.Join(silent, ", ")).
-			about(thisNode, why.NoMaster.Name)
+			about(thisNode, health.NoMaster.Name)
 	default:
 		f := x.warn(remedy, "Some of the masters can't be reached: %s.", strings.Join(silent, ", "))
 		for _, name := range names {
-			f.about(name, why.NodeDown.Name)
+			f.about(name, health.NodeDown.Name)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -147,7 +147,7 @@ func (x *exam) master(ctx context.Context, address string) {
 	if err := x.dial(ctx, "tcp", address); err != nil {
 		x.fail("Check that the master is running, that <nodes> and <port> point to it, and that no firewall blocks the port. "+
 			member.MovedRemedy,
-			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(thisNode, why.NoMaster.Name)
+			"The master cannot be reached at %s: %s.", address, dialReason(err)).about(thisNode, health.NoMaster.Name)
 		return
 	}
 	x.fine("The master's port answers at %s.", address)

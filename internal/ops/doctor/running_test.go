@@ -14,24 +14,24 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/checkup"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/testkit/check"
 )
 
 // fakeNode returns the commands of a fake node with the given configuration and reports.
-func fakeNode(config string, reports ...why.Report) localsock.Commands {
+func fakeNode(config string, reports ...health.Report) localsock.Commands {
 	return localsock.Commands{
 		Config: func() ([]byte, error) { return []byte(config), nil },
 		Nodes: func(context.Context, []byte) ([]byte, error) {
 			return []byte(`{"items": [{"name": "m", "type": "master", "version": "4.7.5", "ip": "x"}, {"name": "w1", "type": "worker", "version": "4.7.4", "ip": "x"}], "totalItems": 2}`), nil
 		},
 		Operator: operator.Handlers{
-			why.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(map[string]any{"reports": reports}) },
+			health.Command.Name: func(context.Context, []byte) ([]byte, error) { return json.Marshal(map[string]any{"reports": reports}) },
 		},
 	}
 }
@@ -43,9 +43,9 @@ func TestExamine_RunningNode(t *testing.T) {
 	b.listen("unix", b.path("queue/db/wdb"))
 	b.listen("unix", b.path("queue/sockets/analysis"))
 	b.listen("tcp", portOf(b))
-	b.serve(fakeNode(asConfigured, why.Report{Node: "m", ToldBy: "m", Summary: "m is the master and is running.", Findings: []why.Finding{
-		{Severity: why.Note, Text: "A note."},
-		{Severity: why.Note, Version: true, Text: "The version stays because of w1.", Remedy: "Upgrade it."},
+	b.serve(fakeNode(asConfigured, health.Report{Node: "m", ToldBy: "m", Summary: "m is the master and is running.", Findings: []health.Finding{
+		{Severity: health.Note, Text: "A note."},
+		{Severity: health.Note, Version: true, Text: "The version stays because of w1.", Remedy: "Upgrade it."},
 	}}))
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "process", Fine, "The node is running", "")
@@ -61,8 +61,8 @@ func TestExamine_RunningNode(t *testing.T) {
 
 func TestExamine_UnhealthyNode(t *testing.T) {
 	b := newHome(t, func(s *home.Spec) { s.Metrics = "127.0.0.1:1" })
-	b.serve(fakeNode(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, why.Report{Node: "m", ToldBy: "m", Findings: []why.Finding{
-		{Severity: why.Critical, Text: "The disk is full.", Remedy: "Make room."}, {Severity: why.Warning, Text: "Something is odd."},
+	b.serve(fakeNode(`{"name": "wazuh", "node_name": "old", "node_type": "master"}`, health.Report{Node: "m", ToldBy: "m", Findings: []health.Finding{
+		{Severity: health.Critical, Text: "The disk is full.", Remedy: "Make room."}, {Severity: health.Warning, Text: "Something is odd."},
 	}}))
 	r := Examine(t.Context(), b.dir)
 	wantFinding(t, r, "process", Warning, "running as master old of cluster wazuh, but etc/ossec.conf says master m", "Restart")
@@ -76,9 +76,9 @@ func TestExamine_UnhealthyNode(t *testing.T) {
 func TestExamine_NodeWithoutAnswers(t *testing.T) {
 	b := newHome(t, nil)
 	b.serve(localsock.Commands{
-		Config: func() ([]byte, error) { return nil, fault.New(fault.Unspecified, "stuck") },
+		Config: func() ([]byte, error) { return nil, errcode.New(errcode.Unspecified, "stuck") },
 		Operator: operator.Handlers{
-			why.Command.Name: func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.RequestTimeout, nil) },
+			health.Command.Name: func(context.Context, []byte) ([]byte, error) { return nil, errcode.New(errcode.RequestTimeout, nil) },
 		},
 	})
 	r := Examine(t.Context(), b.dir)
@@ -143,8 +143,8 @@ func TestExamine_ClockOfTheMaster(t *testing.T) {
 	} {
 		b := newHome(t, func(s *home.Spec) { s.Role, s.Name, s.Master = "worker", "w1", "127.0.0.1" })
 		commands := fakeNode(strings.ReplaceAll(asConfigured, "m", "w1"))
-		commands.Operator[why.Command.Name] = func(context.Context, []byte) ([]byte, error) {
-			return json.Marshal(map[string]any{"reports": []why.Report{{ToldBy: "w1", At: time.Now().Add(time.Hour)}, {ToldBy: "m", At: time.Now().Add(c.ahead)}}})
+		commands.Operator[health.Command.Name] = func(context.Context, []byte) ([]byte, error) {
+			return json.Marshal(map[string]any{"reports": []health.Report{{ToldBy: "w1", At: time.Now().Add(time.Hour)}, {ToldBy: "m", At: time.Now().Add(c.ahead)}}})
 		}
 		b.serve(commands)
 		r := Examine(t.Context(), b.dir)
@@ -174,7 +174,7 @@ func TestRateSpace(t *testing.T) {
 		{gib / 2, 2 * gib, Fine}, {gib / 10, 2 * gib, Warning}, {30 << 20, 2 * gib, Error}, {60 << 20, 100 << 20, Fine}, {1 << 20, 100 << 20, Error},
 	} {
 		var x exam
-		x.space(checkup.Disk{Dir: ".", Bytes: checkup.Room{Free: c.free, Total: c.total}})
+		x.space(selfcheck.Disk{Dir: ".", Bytes: selfcheck.Room{Free: c.free, Total: c.total}})
 		if got := x.Findings[0].Severity; got != c.want {
 			t.Errorf("%d of %d: %s, want %s", c.free, c.total, got, c.want)
 		}
@@ -183,7 +183,7 @@ func TestRateSpace(t *testing.T) {
 
 func TestSpace(t *testing.T) {
 	var x exam
-	x.space(checkup.Disk{Dir: ".", Bytes: checkup.Room{Free: 1 << 20, Total: 1 << 40}, Inodes: checkup.Room{Free: 3, Total: 1 << 20}})
+	x.space(selfcheck.Disk{Dir: ".", Bytes: selfcheck.Room{Free: 1 << 20, Total: 1 << 40}, Inodes: selfcheck.Room{Free: 3, Total: 1 << 20}})
 	wantFinding(t, x.Report, "", Error, "The file system of the home has 1.0 MiB of 1.0 TiB left.", "Free disk space")
 	wantFinding(t, x.Report, "", Error, "room for 3 more files", "Free disk space")
 }

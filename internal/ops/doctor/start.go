@@ -9,8 +9,8 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/node/checkup"
 	"testudo/internal/node/preflight"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -77,7 +77,7 @@ func (x *exam) start(ctx context.Context) {
 		isKnown := slices.ContainsFunc(own, covers)
 		if isKnown && severity == Error {
 			i := slices.IndexFunc(x.Findings, covers)
-			x.Findings[i].about(thisNode, checkup.StartBlocked.Name)
+			x.Findings[i].about(thisNode, selfcheck.StartBlocked.Name)
 		}
 		hasOwnCheck := word == "version" || isMainService(p.Path)
 		if isKnown || hasOwnCheck || p.Severity == config.SeverityInfo {

@@ -9,16 +9,16 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/node/checkup"
-	"testudo/internal/platform/screen"
+	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
 )
 
 // newest returns the latest modification time among clockFiles, and the file that has
@@ -52,10 +52,10 @@ func (x *exam) files(context.Context) {
 	for _, d := range home.Directories() {
 		x.directory(d)
 	}
-	for _, name := range checkup.TrustedFiles() {
+	for _, name := range selfcheck.TrustedFiles() {
 		x.file(name)
 	}
-	for _, c := range checkup.Unprotected(x.Home) {
+	for _, c := range selfcheck.Unprotected(x.Home) {
 		x.fail(c.Remedy, "%s", c.Detail).about(thisNode, c.Name)
 	}
 	if len(x.Findings) == n {
@@ -83,7 +83,7 @@ func (x *exam) directory(d home.Directory) {
 		if !writableBy(info.Mode(), owner == x.uid, group == x.gid) {
 			x.fail(x.chownRemedy(d.Path), "The directory %s does not belong to the account %s, so the node can't write there.",
 				d.Path, home.UserName(x.uid)).
-				about(thisNode, checkup.StartBlocked.Name)
+				about(thisNode, selfcheck.StartBlocked.Name)
 		}
 		return
 	}
@@ -120,12 +120,12 @@ func (x *exam) file(name string) {
 
 // disk checks the free space of each file system that the node uses.
 func (x *exam) disk(context.Context) {
-	for _, d := range checkup.Disks(x.cfg) {
+	for _, d := range selfcheck.Disks(x.cfg) {
 		x.space(d)
 	}
 }
 
-func (x *exam) space(d checkup.Disk) {
+func (x *exam) space(d selfcheck.Disk) {
 	short := d.Conditions()
 	if len(short) == 0 {
 		x.fine("%s", d)
@@ -134,7 +134,7 @@ func (x *exam) space(d checkup.Disk) {
 		if d.IsNearlyFull() {
 			c.Severity = status.Critical
 		}
-		x.addFinding(why.FindingOf(c))
+		x.addFinding(health.FindingOf(c))
 	}
 }
 
@@ -168,7 +168,7 @@ func (x *exam) database(ctx context.Context, name, remedy string) {
 		x.fail(remedy, "The database %s is damaged: %s.", name, err)
 	case errors.Is(err, context.DeadlineExceeded):
 		x.warn("Run 'testudo backup', which checks every database without a time limit.",
-			"The database %s (%s) could not be checked completely within %s.", name, screen.Size(info.Size()), databaseTimeout)
+			"The database %s (%s) could not be checked completely within %s.", name, terminal.Size(info.Size()), databaseTimeout)
 	default:
 		x.fail(remedy, "The database %s cannot be read: %s.", name, err)
 	}

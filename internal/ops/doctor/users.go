@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // users checks the master's database of API users, if it has one.
@@ -43,7 +43,7 @@ func (x *exam) users(ctx context.Context) {
 	defer store.Close()
 	db, err := store.Read(ctx)
 	if err != nil {
-		failure := fault.From(err)
+		failure := errcode.From(err)
 		if ctx.Err() == nil {
 			x.fail(userdb.Remedy(failure.Code), "The API's users are unusable: %s.",
 				failure.Err).about(thisNode, "users-unavailable")

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"testudo/internal/cluster/exchange/why"
-	"testudo/internal/installation/fault"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/errcode"
 )
 
 // nodeCheck is the Check of the problems that the examined node reports about itself.
@@ -20,16 +20,16 @@ func (x *exam) verdict(ctx context.Context) {
 	}
 	reports, err := x.client.Why(ctx, "")
 	if err != nil {
-		remedy := cmp.Or(fault.From(err).Code.Advice(), "See logs/cluster.log.")
+		remedy := cmp.Or(errcode.From(err).Code.Advice(), "See logs/cluster.log.")
 		x.add(nodeCheck, Error, fmt.Sprintf("The node doesn't report its state: %s.", err), remedy)
 		return
 	}
-	verdict := why.Assess(reports)
+	verdict := health.Assess(reports)
 	x.Unchecked = verdict.Unchecked
 	for _, p := range verdict.Problems {
 		x.addProblem(p)
 	}
-	own := slices.IndexFunc(reports, func(r why.Report) bool { return r.Node == x.Node })
+	own := slices.IndexFunc(reports, func(r health.Report) bool { return r.Node == x.Node })
 	if len(verdict.Problems)+len(verdict.Hidden) == 0 && own >= 0 {
 		x.add(nodeCheck, Fine, reports[own].Summary, "")
 	}
@@ -39,7 +39,7 @@ func (x *exam) verdict(ctx context.Context) {
 }
 
 // addProblem adds a finding for p, unless a check has already described that fault in more detail.
-func (x *exam) addProblem(p why.Problem) {
+func (x *exam) addProblem(p health.Problem) {
 	remedy := cmp.Or(p.Advice(), seeDetails(p.Node))
 	for i := range x.Findings {
 		if f := &x.Findings[i]; f.Severity != Fine && f.Name == "" && x.describes(f, p) {

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/terminal"
 )
 
 // Report is the result of [Check].
@@ -52,7 +52,7 @@ func Check(ctx context.Context, dir string) (*Report, error) {
 	}
 	err = report.read(ctx)
 	if sqlitedb.IsBroken(err) {
-		report.Problems = append(report.Problems, screen.OneLine(err.Error()))
+		report.Problems = append(report.Problems, terminal.OneLine(err.Error()))
 		err = nil
 	}
 	report.OK = err == nil && len(report.Problems) == 0

@@ -23,7 +23,7 @@ import (
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Source says which ruleset a session in a home uses. Any value but these two prefers the running node.
@@ -87,7 +87,7 @@ func openRemote(node ctl.Target) *Session {
 func (s *Session) SetNotes(w io.Writer) { s.node.Notes = w }
 
 func (s *Session) note(format string, args ...any) {
-	fmt.Fprintln(s.node.Notes, screen.Printable(fmt.Sprintf(format, args...)))
+	fmt.Fprintln(s.node.Notes, terminal.Printable(fmt.Sprintf(format, args...)))
 }
 
 // useFiles switches the session to an in-process logtest server that loads the ruleset

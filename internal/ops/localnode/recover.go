@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/cluster/exchange/settings"
-	"testudo/internal/feature/pruning"
+	"testudo/internal/feature/alertprune"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
@@ -19,7 +19,7 @@ func Recover(o config.LoadOptions, starts bool) (warnings []config.Problem, err 
 	dir := o.Home
 	var notes []string
 	if starts {
-		notes = pruning.MakeRoom(o)
+		notes = alertprune.MakeRoom(o)
 	}
 	recovered, err := atomicfile.Recover(dir)
 	notes = append(notes, recovered...)

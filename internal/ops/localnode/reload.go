@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
 )
@@ -40,7 +40,7 @@ func Reload(ctx context.Context, dir string) error {
 		return fmt.Errorf("signal process %d: %w", pid, err)
 	}
 
-	var state rollout.State
+	var state noderestart.State
 	hasRead := func() bool {
 		state, err = ownState(ctx, dir, "")
 		isHandled := state.Readings > before.Readings || state.Run != before.Run || state.Readings == 0

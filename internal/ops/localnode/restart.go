@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/rollout"
+	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
@@ -43,7 +43,7 @@ func (p *Process) restartAndWait(ctx context.Context, timeout time.Duration, pro
 		return err
 	}
 	wait := timeout
-	hasNoMaster := fault.Has(nodesErr, fault.NotConnected)
+	hasNoMaster := errcode.Has(nodesErr, errcode.NotConnected)
 	if hasNoMaster {
 		wait = min(wait, masterlessWait)
 	}
@@ -120,7 +120,7 @@ func restartInPlace(ctx context.Context, dir string, timeout time.Duration) erro
 		return ctl.WithRemedy(err, dir)
 	}
 
-	var after rollout.State
+	var after noderestart.State
 	isBack := await(ctx, timeout, func() bool {
 		after, err = ownState(ctx, dir, "")
 		return err == nil && !after.Restarting && (after.Run != before.Run || after.Failure != "")
@@ -160,13 +160,13 @@ func (p *Process) restartWitness(ctx context.Context, timeout time.Duration) err
 
 // ownState asks the node in dir for its state, without its master. If restart is the node's name,
 // the node also begins a restart.
-func ownState(ctx context.Context, dir, restart string) (rollout.State, error) {
-	report, err := ctl.New(dir).Restart(ctx, rollout.Request{Local: true, Restart: restart})
+func ownState(ctx context.Context, dir, restart string) (noderestart.State, error) {
+	report, err := ctl.New(dir).Restart(ctx, noderestart.Request{Local: true, Restart: restart})
 	if err == nil && !report.Local || errors.Is(err, ctl.ErrTooOld) {
 		err = errors.New("the node runs an older program, which lacks this command; end it with 'testudo stop', and start it as before")
 	}
 	if err != nil {
-		return rollout.State{}, err
+		return noderestart.State{}, err
 	}
 	return report.Nodes[0], nil
 }

@@ -7,8 +7,8 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Setting is the effective value of one setting.
@@ -34,17 +34,17 @@ func Settings(cfg *config.Config) []Setting {
 func effectiveSettings(cfg *config.Config) []config.Setting {
 	settings := cfg.Explain()
 	at := slices.IndexFunc(settings, func(s config.Setting) bool { return s.Path == "version" })
-	choice, err := release.Choose(cfg.Home, cfg.Testudo.Version)
+	choice, err := wazuhversion.Choose(cfg.Home, cfg.Testudo.Version)
 	if at < 0 || err != nil {
 		return settings
 	}
 	presented := config.Setting{Path: "version.presented", Value: choice.Presented.String(), Source: choice.Source.Phrase()}
 	stored := config.Setting{Path: "version.stored", Value: choice.Stored().String(), Source: presented.Source}
-	if choice.Source == release.FromLastRun {
+	if choice.Source == wazuhversion.FromLastRun {
 		presented.Source, stored.Source = layout.SavedVersion, layout.SavedVersion
 	}
 	if choice.Stored() != choice.Presented {
-		stored.Source = release.FromInstallation.Phrase()
+		stored.Source = wazuhversion.FromInstallation.Phrase()
 	}
 	return slices.Insert(settings, at+1, presented, stored)
 }
@@ -53,7 +53,7 @@ func effectiveSettings(cfg *config.Config) []config.Setting {
 // "master" or "own". It returns "" for a value from the files of a node that doesn't follow.
 func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 	isIn := func(file string) bool { return strings.HasPrefix(s.Source, filepath.Join(cfg.Home, file)+":") }
-	sharedFiles := slices.Concat(splice.Files(), []string{config.OptionsPath, layout.LocalInternalOptions})
+	sharedFiles := slices.Concat(localsettings.Files(), []string{config.OptionsPath, layout.LocalInternalOptions})
 	switch {
 	case s.Source == config.BuiltIn:
 		return "default"
@@ -72,10 +72,10 @@ func origin(cfg *config.Config, s config.Setting, all []config.Setting) string {
 func isOwnSetting(path string, all []config.Setting) bool {
 	parts := strings.Split(path, ".")
 	if len(parts) != 3 || parts[0] != "remote" { // not remote.NUMBER.OPTION
-		return splice.IsOwn(path) || path == "remote.secure"
+		return localsettings.IsOwn(path) || path == "remote.secure"
 	}
 	isSyslog := slices.ContainsFunc(all, func(s config.Setting) bool {
 		return s.Path == "remote."+parts[1]+".connection" && s.Value == `"syslog"`
 	})
-	return splice.IsOwnInRemote(parts[2], isSyslog)
+	return localsettings.IsOwnInRemote(parts[2], isSyslog)
 }

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // killTimeout bounds the wait after SIGKILL. A process blocked on a hung disk may not
@@ -70,5 +70,5 @@ func uploadWarning(dir string) string {
 		return ""
 	}
 	return fmt.Sprintf("The bucket lacks %s of the node's alerts; see %s. Keep its disk, and start it again to upload them.",
-		screen.Size(left), layout.ClusterLog)
+		terminal.Size(left), layout.ClusterLog)
 }

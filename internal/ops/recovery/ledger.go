@@ -15,7 +15,7 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // ledgerTemp returns a new name in the home for a copy of the replicated state.
@@ -51,7 +51,7 @@ func CheckLedger(ctx context.Context, dir, file, cluster string) error {
 			"on a new machine, first restore the node without --cluster and start it", dir)
 	}
 	if own := localnode.Describe(dir).Cluster; cluster != "" && own != cluster {
-		return fmt.Errorf("%s is from cluster %s, and this node belongs to %s", file, screen.Printable(cluster), own)
+		return fmt.Errorf("%s is from cluster %s, and this node belongs to %s", file, terminal.Printable(cluster), own)
 	}
 	return nil
 }

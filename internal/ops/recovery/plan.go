@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // Options say where and how to restore a node.
@@ -94,7 +94,7 @@ func (p *Plan) IsSameDisk() bool { return p.target.IsSameDisk }
 
 func (p *Plan) renewTarget() (err error) {
 	if p.target, err = targetFor(p.Options, p.archive.Contents); err != nil {
-		return fmt.Errorf("can't restore %s: %w", screen.Printable(p.archive.Node), err)
+		return fmt.Errorf("can't restore %s: %w", terminal.Printable(p.archive.Node), err)
 	}
 	return nil
 }

@@ -10,10 +10,10 @@ import (
 
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/backup"
@@ -109,7 +109,7 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 	if usesSharedKey && hasOtherKey && before.Cluster.NodeName == archive.Node {
 		steps = append(steps, "The cluster's key in etc/ossec.conf has gone back. If it was rotated since, set the present one again.")
 	}
-	if notice := grace.Notice(cfg.Testudo.Retention.Limits()); notice != "" {
+	if notice := retentiondelay.Notice(cfg.Testudo.Retention.Limits()); notice != "" {
 		steps = append(steps, notice)
 	}
 	if lacked := archive.LeftOut.Names(); len(lacked) > 0 {

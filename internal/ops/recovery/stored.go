@@ -11,8 +11,8 @@ import (
 	"testudo/internal/ops/backup"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/objectstore"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -73,7 +73,7 @@ func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
 	}
 	latest := map[string]string{} // by origin
 	for _, b := range all {
-		latest[b.origin()] = fmt.Sprintf("%s (%s)", screen.Printable(b.URL), screen.Size(b.Bytes))
+		latest[b.origin()] = fmt.Sprintf("%s (%s)", terminal.Printable(b.URL), terminal.Size(b.Bytes))
 	}
 	if len(latest) > 1 {
 		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. "+
@@ -97,5 +97,5 @@ func (b Stored) lacksMaster() bool {
 
 // String returns a line of a list.
 func (b Stored) String() string {
-	return fmt.Sprintf("%s  %9s  %s", b.Made.Local().Format(time.DateTime), screen.Size(b.Bytes), screen.Printable(b.URL))
+	return fmt.Sprintf("%s  %9s  %s", b.Made.Local().Format(time.DateTime), terminal.Size(b.Bytes), terminal.Printable(b.URL))
 }

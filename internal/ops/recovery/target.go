@@ -11,8 +11,8 @@ import (
 
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/feature/holdings"
-	"testudo/internal/feature/senders"
+	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -122,7 +122,7 @@ func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
 	if _, err := os.Lstat(filepath.Join(o.Dir, layout.Findings)); err == nil {
 		t.Extra[layout.Findings] = []byte{} // otherwise the older inventories would count as changes, and raise alerts
 	}
-	if merged := senders.Restored(o.Dir, b.Text(layout.Senders)); merged != nil {
+	if merged := ingesttoken.Restored(o.Dir, b.Text(layout.Senders)); merged != nil {
 		t.Extra[layout.Senders] = merged
 	}
 	t, err = withRecordOfAlerts(t, now.Manifest, b.Manifest)
@@ -162,7 +162,7 @@ const moveTime = time.Hour
 // withRecordOfAlerts keeps the record of the nodes' alerts in a home that was there before the backup.
 // On a new disk, it leaves a note that the node may have had alerts after the backup.
 func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Target, err error) {
-	isSameDisk := now.Key != "" && now.Key == b.Key || holdings.HasAlertsBefore(t.Dir, b.Made.Add(time.Second))
+	isSameDisk := now.Key != "" && now.Key == b.Key || alertcoverage.HasAlertsBefore(t.Dir, b.Made.Add(time.Second))
 	isMove := b.Stopped && time.Since(b.Made) < moveTime
 	switch {
 	case b.Kind == backup.Witness:
@@ -170,7 +170,7 @@ func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Targe
 		t.IsSameDisk = true
 		t.Keep = append(t.Keep, ledger.StorePath(ledger.Holdings), ledger.ChangesPath(ledger.Holdings))
 	case !isMove:
-		note := holdings.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
+		note := alertcoverage.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
 		t.Extra[layout.LastRestore], err = note.Encode()
 	}
 	return t, err

@@ -14,17 +14,17 @@ import (
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/retentiondelay"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/node"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/ops/doctor"
 	"testudo/internal/ops/recovery"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -102,8 +102,8 @@ func (n *Node) LogProblems() error {
 func (r *runner) run(ctx context.Context) (err error) {
 	inheritErr := r.inherit() // first, so that any failure closes the ports
 	defer r.sockets.Close()
-	garbage.Tune()
-	memoryNote := garbage.Limit()
+	gctune.Tune()
+	memoryNote := gctune.Limit()
 
 	as := ""
 	if r.AsClusterd {
@@ -212,7 +212,7 @@ func (r *runner) serve(process context.Context, lock *home.DirLock) error {
 		}
 		stop()
 
-		switch taken, ok := errors.AsType[*upkeep.TakenError](err); {
+		switch taken, ok := errors.AsType[*selfrepair.TakenError](err); {
 		case ok:
 			o.SteppedAside = append(o.SteppedAside, taken)
 			if r.Config == o.Config { // unless an API restart has loaded a new configuration
@@ -268,7 +268,7 @@ func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
 // delayRetention makes the retention wait if the last good settings replace broken files.
 func (r *runner) delayRetention() {
 	broken, _ := config.Load(config.LoadOptions{Home: r.Config.Home}) // r.Failure has the problems
-	if err := grace.AddRevived(r.Config, broken); err != nil {
+	if err := retentiondelay.AddRevived(r.Config, broken); err != nil {
 		r.log.Logger().Warn("Can't delay the retention of the last good settings, "+
 			"so the node deletes no alerts until the files are mended.", "error", err)
 		r.Config.Testudo.Retention = config.RetentionSettings{}
@@ -291,7 +291,7 @@ func (r *runner) fallBack(cause error) bool {
 	if !mayFallBack {
 		return false
 	}
-	if err := grace.AddRevived(cfg, r.Config); err != nil {
+	if err := retentiondelay.AddRevived(cfg, r.Config); err != nil {
 		r.log.Logger().Warn("Can't delay the retention of the last good settings, so the node doesn't return to them.",
 			"error", err)
 		return false

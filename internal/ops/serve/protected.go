@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/lastgood"
@@ -229,12 +229,12 @@ func (p *protected) askForHosts(ctx context.Context) map[string]string {
 
 // absentHosts returns the hosts of the workers that a master's report misses. It keeps all known
 // hosts unless the report names every absent worker, which a Wazuh master's doesn't.
-func absentHosts(reports []why.Report, known map[string]string) map[string]string {
-	isComplete := slices.ContainsFunc(reports, func(r why.Report) bool { return r.Checked && !r.Abridged })
+func absentHosts(reports []health.Report, known map[string]string) map[string]string {
+	isComplete := slices.ContainsFunc(reports, func(r health.Report) bool { return r.Checked && !r.Abridged })
 	absent := map[string]string{}
-	for _, lost := range why.Lost(reports) {
+	for _, lost := range health.Lost(reports) {
 		switch {
-		case lost.Kind != why.AbsentWorker:
+		case lost.Kind != health.AbsentWorker:
 		case lost.Node == "": // it counts the workers that the report leaves out
 			isComplete = false
 		default:

@@ -9,14 +9,14 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"testudo/internal/cluster/exchange/why"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sdnotify"
@@ -90,7 +90,7 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 		return err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	if memoryNote := garbage.Limit(); memoryNote != "" {
+	if memoryNote := gctune.Limit(); memoryNote != "" {
 		log.Logger().Info(memoryNote)
 	}
 
@@ -124,9 +124,9 @@ func witnessMetrics(cfg *failover.WitnessConfig) *export.Server {
 	// The witness is ready once it has joined, that is, once it knows the members. Like
 	// a node, it stays ready while there is no master.
 	server.Ready = func() bool {
-		election := why.FindElection(cfg.Metrics)
+		election := health.FindElection(cfg.Metrics)
 		return election != nil && len(election.Eligible) > 0
 	}
-	server.Election = func() any { return why.FindElection(cfg.Metrics) }
+	server.Election = func() any { return health.FindElection(cfg.Metrics) }
 	return server
 }

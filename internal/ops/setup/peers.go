@@ -23,7 +23,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -114,7 +114,7 @@ func (p *Peer) joinOrFound(ctx context.Context) error {
 			if err == nil {
 				return nil
 			}
-			states = screen.OneLine(err.Error())
+			states = terminal.OneLine(err.Error())
 		}
 		if states != reported && ctx.Err() == nil {
 			reported = states
@@ -179,7 +179,7 @@ func (p *Peer) Found(ctx context.Context) error {
 	}
 	p.Notice(fmt.Sprintf("Founded a new cluster in %s. To log in, get a password with 'testudo users password wazuh --random'.", p.Dir))
 	if err := p.seedSettings(); err != nil {
-		p.Notice(fmt.Sprintf("The cluster begins without the mounted settings: %s.", screen.OneLine(err.Error())))
+		p.Notice(fmt.Sprintf("The cluster begins without the mounted settings: %s.", terminal.OneLine(err.Error())))
 	}
 	return nil
 }
@@ -224,6 +224,6 @@ func (p *Peer) renewIdentity(ctx context.Context) {
 	self, _ := holder.Self()
 	if err := p.join(ctx, leading, self.Key); err != nil && !errors.Is(err, identity.ErrNotNeeded) {
 		p.Notice(fmt.Sprintf("Can't check this node's identity with the master, and starting with it: %s.",
-			screen.OneLine(err.Error())))
+			terminal.OneLine(err.Error())))
 	}
 }

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/node"
 	"testudo/internal/ops/ctl"
@@ -85,7 +85,7 @@ func inProcess(functions []dapi.Function) ctl.Caller {
 		}
 		text, _ := json.Marshal(args) // can't fail for strings and numbers
 		answer, err := functions[i].Run(ctx, &dapi.Call{Master: true, Permissions: rbac.All()}, text)
-		if failure, ok := errors.AsType[*fault.Error](err); ok && failure.Err != nil {
+		if failure, ok := errors.AsType[*errcode.Error](err); ok && failure.Err != nil {
 			return ctl.Outcome{}, fmt.Errorf("can't use the API's users: %w", failure.Err)
 		}
 		if err != nil {

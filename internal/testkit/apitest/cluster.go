@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
@@ -49,8 +49,8 @@ type Options struct {
 	// Joined makes the nodes that aren't master-eligible join with a token, in place of the
 	// shared key.
 	Joined bool
-	// Newest makes the nodes announce the version release.Newest, as a new cluster does. By
-	// default they announce release.Baseline, because most tests expect that release's
+	// Newest makes the nodes announce the version wazuhversion.Newest, as a new cluster does. By
+	// default they announce wazuhversion.Baseline, because most tests expect that release's
 	// answers.
 	Newest bool
 	// FewRules applies long.SampleRuleset, for tests that don't depend on the shipped rules.
@@ -139,7 +139,7 @@ func (c *Cluster) newNode(name, dir string) *Node {
 		c.t.Fatal(err)
 	}
 	if !c.options.Newest {
-		if err := os.RemoveAll(n.Path(release.FirstPath)); err != nil {
+		if err := os.RemoveAll(n.Path(wazuhversion.FirstPath)); err != nil {
 			c.t.Fatal(err)
 		}
 	}

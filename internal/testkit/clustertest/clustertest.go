@@ -18,7 +18,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
@@ -50,12 +50,12 @@ type Cluster struct {
 	Config  *config.Config    // shared by all nodes; change it before starting them
 	Plain   bool              // workers use only Wazuh 4.7.5's protocol, without extensions
 	Package bundle.Limits     // limits on the file archives that workers accept; set before StartWorker
-	Checker integrity.Checker // validates synchronised files on all nodes; nil disables validation
+	Checker filesync.Checker  // validates synchronised files on all nodes; nil disables validation
 	Rescue  bool              // workers keep a backup of files before deleting them
 	KeySync bool              // nodes that start from now on have package keysync
 	// ChangeMaster, unless it is nil, modifies the configuration of each master.
-	ChangeMaster func(*integrity.MasterConfig)
-	BackupAgents func(context.Context) (string, error) // see integrity.WorkerConfig
+	ChangeMaster func(*filesync.MasterConfig)
+	BackupAgents func(context.Context) (string, error) // see filesync.WorkerConfig
 
 	key    *wire.Key
 	master atomic.Pointer[string] // the name of the node that was last started as the master
@@ -80,13 +80,13 @@ func New(t *testing.T) *Cluster {
 // restarted.
 type Node struct {
 	Name    string
-	Alias   string          // node name to announce instead of Name, if not empty
-	Standby atomic.Bool     // as a worker, the node is master-eligible; needs Cluster.Rescue
-	Ahead   integrity.Ahead // the file to which a worker may append, such as client.keys; set before StartWorker
+	Alias   string         // node name to announce instead of Name, if not empty
+	Standby atomic.Bool    // as a worker, the node is master-eligible; needs Cluster.Rescue
+	Ahead   filesync.Ahead // the file to which a worker may append, such as client.keys; set before StartWorker
 	Home    string
-	Master  *integrity.Master // set on the master
-	Worker  *integrity.Worker // set on a worker
-	Keys    *keytable.Table   // set with Cluster.KeySync
+	Master  *filesync.Master // set on the master
+	Worker  *filesync.Worker // set on a worker
+	Keys    *keytable.Table  // set with Cluster.KeySync
 	Tree    *filetree.Tree
 	Store   *States
 	Health  *status.Board
@@ -137,7 +137,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 		c.T.Fatal(err)
 	}
 	n.close = append(n.close, func() { _ = spool.Close() })
-	cfg := integrity.MasterConfig{
+	cfg := filesync.MasterConfig{
 		Node: n.Name, Items: c.Config.Items, Recalculate: own.RecalculateIntegrity, MaxLocked: own.MaxLockedIntegrityTime,
 		ReceiveTimeout: com.TimeoutReceivingFile, MaxZip: com.MaxZipSize, MinZip: com.MinZipSize,
 		Tolerance: com.ZipLimitTolerance,
@@ -153,7 +153,7 @@ func (c *Cluster) Elect(name string, lease ledger.Lease) *Node {
 	if c.ChangeMaster != nil {
 		c.ChangeMaster(&cfg)
 	}
-	n.Master = integrity.NewMaster(cfg, tree, spool)
+	n.Master = filesync.NewMaster(cfg, tree, spool)
 	if err := n.Master.Adopt(ctx); err != nil {
 		c.T.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func (c *Cluster) StartWorker(name string) *Node {
 		})
 		exchanges = append(exchanges, keys)
 	}
-	n.Worker = integrity.NewWorker(integrity.WorkerConfig{
+	n.Worker = filesync.NewWorker(filesync.WorkerConfig{
 		Node: name, Interval: own.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
 		Package: c.Package, Checker: c.Checker, Home: archives, Keys: keys, BackupAgents: c.BackupAgents,
 		Standby: func() (string, bool) { return c.masterName(), n.Standby.Load() },

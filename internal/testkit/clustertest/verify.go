@@ -233,7 +233,7 @@ func (l *Lines) Count(pattern string) int {
 	return count
 }
 
-// States is an in-memory implementation of integrity.States.
+// States is an in-memory implementation of filesync.States.
 type States struct {
 	mu       sync.Mutex
 	files    map[string]map[string]filestate.Row
@@ -242,7 +242,7 @@ type States struct {
 	accepted bool
 }
 
-// Set implements integrity.States.
+// Set implements filesync.States.
 func (s *States) Set(node string, files *manifest.Manifest, others iter.Seq[filestate.Row]) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -261,7 +261,7 @@ func (s *States) Set(node string, files *manifest.Manifest, others iter.Seq[file
 	s.files[node] = byFile
 }
 
-// SetNode implements integrity.States.
+// SetNode implements filesync.States.
 func (s *States) SetNode(n filestate.NodeState) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -280,7 +280,7 @@ func (s *States) SetHeld(_ context.Context, held *filestate.Held) error {
 	return nil
 }
 
-// Epoch implements integrity.States.
+// Epoch implements filesync.States.
 func (s *States) Epoch() uint64 { return 0 }
 
 // Held returns the deletion that awaits approval, or nil.

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/shortdir"
@@ -25,7 +25,7 @@ import (
 const fastIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 
 // NewCluster installs a master and its workers without starting them.
-func NewCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
+func NewCluster(t *testing.T, o localcluster.Options) *localcluster.Fleet {
 	t.Helper()
 	if o.ClusterJSON == "" {
 		o.ClusterJSON = fastIntervals
@@ -36,7 +36,7 @@ func NewCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 	if o.Ruleset == nil && o.Program == "" { // another release has other files of rules
 		o.Ruleset = long.SampleRuleset
 	}
-	f, err := fleet.New(t.Context(), o)
+	f, err := localcluster.New(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,40}`)
 
 // checkNoCrash fails the test if any run of a node has panicked. A test that restarts its nodes
 // wouldn't notice that, and others would only report a refused connection.
-func checkNoCrash(t *testing.T, n *fleet.Node) {
+func checkNoCrash(t *testing.T, n *localcluster.Node) {
 	t.Helper()
 	output, _ := os.ReadFile(n.OutputPath()) // missing if the node has never run
 	if report := crashReport.Find(output); report != nil {
@@ -64,7 +64,7 @@ func checkNoCrash(t *testing.T, n *fleet.Node) {
 }
 
 // StartCluster starts a cluster and waits until all nodes are ready.
-func StartCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
+func StartCluster(t *testing.T, o localcluster.Options) *localcluster.Fleet {
 	t.Helper()
 	f := NewCluster(t, o)
 	Start(t, f)
@@ -72,17 +72,17 @@ func StartCluster(t *testing.T, o fleet.Options) *fleet.Fleet {
 }
 
 // StartWithRules is like StartCluster, but always with the whole ruleset. Agents' logins need it.
-func StartWithRules(t *testing.T, o fleet.Options) *fleet.Fleet {
+func StartWithRules(t *testing.T, o localcluster.Options) *localcluster.Fleet {
 	t.Helper()
 	o.Ruleset = WholeRuleset
 	return StartCluster(t, o)
 }
 
-// WholeRuleset is a value for fleet.Options.Ruleset that selects all files.
+// WholeRuleset is a value for localcluster.Options.Ruleset that selects all files.
 func WholeRuleset(string) bool { return true }
 
 // Start starts the nodes of a new cluster, and waits until all are ready.
-func Start(t *testing.T, f *fleet.Fleet) {
+func Start(t *testing.T, f *localcluster.Fleet) {
 	t.Helper()
 	if err := f.Start(Within(t, time.Minute), nil); err != nil {
 		for _, n := range f.Nodes() {
@@ -93,7 +93,7 @@ func Start(t *testing.T, f *fleet.Fleet) {
 }
 
 // Tree returns the manifest of a node's synchronised directories.
-func Tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
+func Tree(t *testing.T, n *localcluster.Node) *manifest.Manifest {
 	t.Helper()
 	open, err := filetree.Open(n.Home, filetree.Options{Items: manifest.DefaultItems()})
 	if err != nil {
@@ -109,14 +109,14 @@ func Tree(t *testing.T, n *fleet.Node) *manifest.Manifest {
 
 // WaitEqual waits until the master has merged its groups' files, and each worker has all of the
 // master's files.
-func WaitEqual(t *testing.T, f *fleet.Fleet, limit time.Duration) {
+func WaitEqual(t *testing.T, f *localcluster.Fleet, limit time.Duration) {
 	t.Helper()
 	check.Within(t, limit, func() string { return cmp.Or(unmerged(t, f.Master()), Differences(t, f)) })
 }
 
 // unmerged says why a master will still write a merged.mg, or returns "". After a deletion in a
 // group it waits for seconds, during which its workers can be equal to it.
-func unmerged(t *testing.T, master *fleet.Node) string {
+func unmerged(t *testing.T, master *localcluster.Node) string {
 	t.Helper()
 	dir := t.TempDir()
 	defer os.RemoveAll(dir)
@@ -140,7 +140,7 @@ func (noMultigroups) DistinctGroups(context.Context, string) ([]byte, bool, erro
 }
 
 // Differences describes how the files of a worker differ from the master's, or returns "".
-func Differences(t *testing.T, f *fleet.Fleet) string {
+func Differences(t *testing.T, f *localcluster.Fleet) string {
 	t.Helper()
 	want := Tree(t, f.Master())
 	for _, w := range f.Workers() {
@@ -153,7 +153,7 @@ func Differences(t *testing.T, f *fleet.Fleet) string {
 }
 
 // ElectedMaster waits for a master other than the given nodes.
-func ElectedMaster(t *testing.T, f *fleet.Fleet, except ...*fleet.Node) *fleet.Node {
+func ElectedMaster(t *testing.T, f *localcluster.Fleet, except ...*localcluster.Node) *localcluster.Node {
 	t.Helper()
 	master, err := f.WaitMaster(Within(t, time.Minute), except...)
 	check.Must(t, err)

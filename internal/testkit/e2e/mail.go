@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
 )
 
@@ -65,7 +65,7 @@ func (s *mailServer) serve(conn net.Conn) {
 }
 
 // AwaitMail raises alerts on a node until one is mailed to the address.
-func (s *mailServer) AwaitMail(t *testing.T, n *fleet.Node, address string) {
+func (s *mailServer) AwaitMail(t *testing.T, n *localcluster.Node, address string) {
 	t.Helper()
 	s.recipients.Clear()
 	check.Within(t, time.Minute, func() string {
@@ -81,7 +81,7 @@ func (s *mailServer) AwaitMail(t *testing.T, n *fleet.Node, address string) {
 const TortoiseRule = `<group name="test,"><rule id="100900" level="12"><match>tortoise</match><description>Seen.</description></rule></group>`
 
 // MailTortoises configures a new master to mail the alerts that AwaitMail raises.
-func (s *mailServer) MailTortoises(n *fleet.Node) error {
+func (s *mailServer) MailTortoises(n *localcluster.Node) error {
 	if n.Role != "master" {
 		return nil
 	}

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/fleet"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/alertfile"
@@ -31,7 +31,7 @@ import (
 )
 
 // MustRun runs a command in a node's home and returns its output.
-func MustRun(t *testing.T, n *fleet.Node, args ...string) string {
+func MustRun(t *testing.T, n *localcluster.Node, args ...string) string {
 	t.Helper()
 	out, err := n.Run(Within(t, 2*time.Minute), "", args...)
 	if err != nil {
@@ -51,7 +51,7 @@ func Program(t *testing.T, args ...string) *exec.Cmd {
 }
 
 // Put writes a file atomically in a node's directory.
-func Put(t *testing.T, n *fleet.Node, path, content string) {
+func Put(t *testing.T, n *localcluster.Node, path, content string) {
 	t.Helper()
 	if err := Save(n.Home, path, []byte(content)); err != nil {
 		t.Fatal(err)
@@ -73,7 +73,7 @@ func Save(home, path string, content []byte) error {
 }
 
 // EditConf replaces a text in a node's ossec.conf.
-func EditConf(n *fleet.Node, old, with string) error {
+func EditConf(n *localcluster.Node, old, with string) error {
 	text := ReadFile(n, config.ConfPath)
 	if !strings.Contains(text, old) {
 		return fmt.Errorf("the ossec.conf of %s has no %s", n.Name, old)
@@ -82,7 +82,7 @@ func EditConf(n *fleet.Node, old, with string) error {
 }
 
 // AddSection appends a section to a node's ossec.conf.
-func AddSection(n *fleet.Node, section string) error {
+func AddSection(n *localcluster.Node, section string) error {
 	return EditConf(n, "</ossec_config>", section+"</ossec_config>")
 }
 
@@ -93,7 +93,7 @@ func SyslogSection(protocol string, port int) string {
 }
 
 // APITransport trusts a node's certificate, and keeps no idle connections.
-func APITransport(t testing.TB, n *fleet.Node) *http.Transport {
+func APITransport(t testing.TB, n *localcluster.Node) *http.Transport {
 	t.Helper()
 	certificate, err := os.ReadFile(n.APICertificate())
 	check.Must(t, err)
@@ -117,7 +117,7 @@ func ImportFeeds(t *testing.T, master *apitest.Node, inputs ...feed.Input) {
 }
 
 // ReadFile returns the content of a node's file, or else the error's text. It reads the alerts of all days.
-func ReadFile(n *fleet.Node, path string) string {
+func ReadFile(n *localcluster.Node, path string) string {
 	text, err := alertfile.Read(n.Home, path)
 	if err != nil {
 		return err.Error()
@@ -126,7 +126,7 @@ func ReadFile(n *fleet.Node, path string) string {
 }
 
 // AwaitText waits until a file of each node contains the text.
-func AwaitText(t *testing.T, nodes []*fleet.Node, path, text string) {
+func AwaitText(t *testing.T, nodes []*localcluster.Node, path, text string) {
 	t.Helper()
 	for _, n := range nodes {
 		check.Within(t, time.Minute, func() string {
@@ -139,16 +139,16 @@ func AwaitText(t *testing.T, nodes []*fleet.Node, path, text string) {
 }
 
 // LogText returns a node's cluster.log.
-func LogText(n *fleet.Node) string { return ReadFile(n, layout.ClusterLog) }
+func LogText(n *localcluster.Node) string { return ReadFile(n, layout.ClusterLog) }
 
 // LogTail returns the last lines of a node's cluster.log.
-func LogTail(n *fleet.Node, lines int) string {
+func LogTail(n *localcluster.Node, lines int) string {
 	all := strings.Split(strings.TrimSpace(LogText(n)), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
 // Metric returns the value of a node's metric, or -1 if it has none or doesn't answer.
-func Metric(ctx context.Context, n *fleet.Node, name string) float64 {
+func Metric(ctx context.Context, n *localcluster.Node, name string) float64 {
 	page, _ := n.Get(ctx, "/metrics")
 	value := -1.0
 	if _, rest, found := strings.Cut(string(page), "\n"+name+" "); found {
@@ -172,7 +172,7 @@ func DialEvents(t *testing.T, home string) (conn net.Conn) {
 }
 
 // SendEvent writes an event, such as "1:app:text", to a node's event socket.
-func SendEvent(t *testing.T, n *fleet.Node, event string) {
+func SendEvent(t *testing.T, n *localcluster.Node, event string) {
 	t.Helper()
 	conn := DialEvents(t, n.Home)
 	defer conn.Close()
@@ -181,7 +181,7 @@ func SendEvent(t *testing.T, n *fleet.Node, event string) {
 }
 
 // NewKeys enrols agents at a node and returns their keys.
-func NewKeys(t *testing.T, at *fleet.Node, agents int) []agent.Key {
+func NewKeys(t *testing.T, at *localcluster.Node, agents int) []agent.Key {
 	t.Helper()
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{EnrolAddress(at)}, Count: agents, Tries: 3})
 	if err != nil {
@@ -196,7 +196,7 @@ func NewKeys(t *testing.T, at *fleet.Node, agents int) []agent.Key {
 }
 
 // EnrolAddress returns the HOST:PORT at which a node enrols agents.
-func EnrolAddress(n *fleet.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.EnrolPort) }
+func EnrolAddress(n *localcluster.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.EnrolPort) }
 
 // CanDial reports whether an address accepts a connection.
 func CanDial(network, address string) bool {

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 )
@@ -109,8 +109,8 @@ func isExpected(err error) bool {
 			return true
 		}
 	}
-	failure, ok := errors.AsType[*fault.Error](err)
-	return ok && failure.Code == fault.MasterChanged
+	failure, ok := errors.AsType[*errcode.Error](err)
+	return ok && failure.Code == errcode.MasterChanged
 }
 
 func oneOf[T any](r *rand.Rand, choices ...T) T { return choices[r.IntN(len(choices))] }

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/filestate"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/bundle"
@@ -129,7 +129,7 @@ type master struct {
 	*process
 	*local
 	lease *watchedLease
-	files *integrity.Master
+	files *filesync.Master
 	spool *bundle.Spool
 	keys  *keystore.Store
 	users *userdb.Store
@@ -178,7 +178,7 @@ func (m *master) takeOver(ctx context.Context) (err error) {
 	}
 	com, keySync := intervals.Communication, keysync.NewMaster(m.table)
 	keySync.ChunkSize = small(m.sim, smallChunk)
-	m.files = integrity.NewMaster(integrity.MasterConfig{
+	m.files = filesync.NewMaster(filesync.MasterConfig{
 		Node: m.name, Items: manifest.DefaultItems(), Recalculate: 8 * time.Second, Keys: keySync,
 		MaxLocked: intervals.Master.MaxLockedIntegrityTime, ReceiveTimeout: com.TimeoutReceivingFile, Limits: manifestLimit,
 		MaxZip: com.MaxZipSize, MinZip: com.MinZipSize, Tolerance: com.ZipLimitTolerance,

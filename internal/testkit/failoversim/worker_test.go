@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/agentgroups"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
@@ -43,7 +43,7 @@ func (p *process) sessionConfig(l *local) session.Config {
 // follow takes files, keys and memberships from the master until ctx ends, as package node does.
 func (p *process) follow(ctx context.Context, l *local) {
 	w := &worker{process: p, local: l}
-	var files *integrity.Worker
+	var files *filesync.Worker
 	com := intervals.Communication
 	w.keys = keysync.NewWorker(keysync.WorkerConfig{
 		Table: l.table, Wait: com.TimeoutRequest / 2, ChunkSize: small(p.sim, smallChunk),
@@ -52,7 +52,7 @@ func (p *process) follow(ctx context.Context, l *local) {
 			return files.RescueKeys(ctx, s, r)
 		},
 	})
-	files = integrity.NewWorker(integrity.WorkerConfig{
+	files = filesync.NewWorker(filesync.WorkerConfig{
 		Node: p.name, Interval: intervals.Worker.SyncIntegrity, ReceiveTimeout: com.TimeoutReceivingFile, Level: com.CompressLevel,
 		Package: bundle.Limits{Members: 1000, MemberBytes: 1 << 20, TotalBytes: 1 << 30}, Limits: manifestLimit, Keys: w.keys,
 		Applied: func(manifest.Difference) { wakeup.Notify(l.filesChanged) }, States: noStates{}, Log: p.log,

@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/shortdir"
 )
@@ -226,7 +226,7 @@ func (c *cluster) makeOurs(n *node) error {
 			return err
 		}
 	}
-	if err := os.RemoveAll(filepath.Join(n.home, release.FirstPath)); err != nil { // so that the node takes its release from the Wazuh nodes, not from this file
+	if err := os.RemoveAll(filepath.Join(n.home, wazuhversion.FirstPath)); err != nil { // so that the node takes its release from the Wazuh nodes, not from this file
 		return err
 	}
 	return os.WriteFile(filepath.Join(n.home, "etc/cluster.json"), c.clusterJSON(), 0o640)

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 )
 
@@ -120,8 +120,8 @@ func (n *node) serveOurDatabase() *database {
 	t := n.cluster.t
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	version, _ := release.Installed(n.home)
-	stored := release.NewCurrent(version)
+	version, _ := wazuhversion.Installed(n.home)
+	stored := wazuhversion.NewCurrent(version)
 	store, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(n.home, "queue/db/global.db"), Master: n.role == master, Release: stored})
 	if err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
@@ -112,7 +112,7 @@ func (s *service) askPort(line string, groups []string) {
 		line += "\n"
 	}
 	answer := s.exchange(conn, []byte(line))
-	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{Release: release.NewCurrent(own)})
+	request, err := enrolment.ParseLine([]byte(line), netip.MustParseAddr("127.0.0.1"), enrolment.LineOptions{Release: wazuhversion.NewCurrent(own)})
 	var refusal *enrolment.Refusal
 	if !errors.As(err, &refusal) {
 		refusal = groupRefusal(request.Groups, groups, own)
@@ -135,7 +135,7 @@ func (s *service) askPort(line string, groups []string) {
 }
 
 // groupRefusal returns the refusal for too many or unknown groups, or nil.
-func groupRefusal(asked, there []string, own release.Release) *enrolment.Refusal {
+func groupRefusal(asked, there []string, own wazuhversion.Release) *enrolment.Refusal {
 	for i, name := range asked {
 		switch {
 		case i == 128:

@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
@@ -129,7 +129,7 @@ func startLineTrial(t *testing.T, isTuned, hasBalancer bool) *lineTrial {
 		need.Reference.Skip(t, `the reference has no "modules"`)
 	}
 	x := newLineTrial(c, isTuned)
-	c.master.write(release.FirstPath, string(release.First(t.TempDir()))) // as in a new home, so that the newest agent is admitted
+	c.master.write(wazuhversion.FirstPath, string(wazuhversion.First(t.TempDir()))) // as in a new home, so that the newest agent is admitted
 	c.startManager()
 	ports := []int{c.workers[0].agentPort, c.workers[1].agentPort, c.master.agentPort}
 	if hasBalancer {

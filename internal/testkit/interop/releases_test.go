@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -49,8 +49,8 @@ func (n *node) version() string {
 	return filepath.Base(filepath.Dir(n.programs))
 }
 
-func (n *node) release() release.Release {
-	r, err := release.Parse(n.version())
+func (n *node) release() wazuhversion.Release {
+	r, err := wazuhversion.Parse(n.version())
 	if err != nil {
 		n.cluster.t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 )
@@ -68,10 +68,10 @@ func realTables(t *testing.T, minor string) *tableServer {
 	return s
 }
 
-func ourTables(t *testing.T, r release.Release) *tableServer {
+func ourTables(t *testing.T, r wazuhversion.Release) *tableServer {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := inventory.Open(inventory.Options{Dir: dir, Release: release.NewCurrent(r)})
+	store, err := inventory.Open(inventory.Options{Dir: dir, Release: wazuhversion.NewCurrent(r)})
 	check.Must(t, err)
 	t.Cleanup(func() { check.Must(t, store.Close()) })
 	return &tableServer{
@@ -225,12 +225,12 @@ var newestScript = []string{
 }
 
 func TestReleases_Tables(t *testing.T) {
-	for _, r := range []release.Release{release.Baseline, {Major: 4, Minor: 9}, {Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
+	for _, r := range []wazuhversion.Release{wazuhversion.Baseline, {Major: 4, Minor: 9}, {Major: 4, Minor: 11}, {Major: 4, Minor: 13}, wazuhversion.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {
 			wazuh, our := realTables(t, minor), ourTables(t, r)
 			first, second, third := tableScript(wazuh, 1), tableScript(wazuh, 3), tableScript(wazuh, 5)
-			if r == release.Newest {
+			if r == wazuhversion.Newest {
 				first = append(first, newestScript...)
 			}
 			first = slices.Concat(tableShape, first)
@@ -239,7 +239,7 @@ func TestReleases_Tables(t *testing.T) {
 
 			// Pass a file through a Testudo node of an earlier release, which must keep the
 			// file's schema version.
-			earlier := ourTables(t, release.Baseline)
+			earlier := ourTables(t, wazuhversion.Baseline)
 			wazuh.give(1, earlier, 2)
 			our.give(1, wazuh, 3)
 			wantSecond := wazuh.run(1, second)
@@ -254,10 +254,10 @@ func TestReleases_Tables(t *testing.T) {
 // Testudo and wazuh-db both upgrade the 4.7.5 files that either of them has created, and
 // wazuh-db can use the results.
 func TestReleases_TableUpgrades(t *testing.T) {
-	for _, r := range []release.Release{{Major: 4, Minor: 11}, {Major: 4, Minor: 13}, release.Newest} {
+	for _, r := range []wazuhversion.Release{{Major: 4, Minor: 11}, {Major: 4, Minor: 13}, wazuhversion.Newest} {
 		minor := fmt.Sprintf("%d.%d", r.Major, r.Minor)
 		t.Run(minor, func(t *testing.T) {
-			oldWazuh, oldOur := realTables(t, "4.7"), ourTables(t, release.Baseline)
+			oldWazuh, oldOur := realTables(t, "4.7"), ourTables(t, wazuhversion.Baseline)
 			wazuh, our := realTables(t, minor), ourTables(t, r)
 			before := tableScript(oldWazuh, 1)
 			oldWazuh.run(1, before)

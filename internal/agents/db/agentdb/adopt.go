@@ -16,10 +16,10 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/membership"
+	"testudo/internal/platform/bucketsum"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
-	"testudo/internal/platform/sums"
 )
 
 const (
@@ -150,7 +150,7 @@ func (t *tx) adoptGroups(lease ledger.Lease, names []string) (used map[string]bo
 
 // differingFrom returns the agents whose memberships may differ from those with the given sums,
 // and the distinct group lists of all other agents.
-func (r *roster) differingFrom(theirs *sums.Table) (ids []agent.ID, others []string) {
+func (r *roster) differingFrom(theirs *bucketsum.Table) (ids []agent.ID, others []string) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	scope := membership.Scope{Buckets: membership.BucketsOf(r.sums.Differing(theirs)), Last: membership.LastID}

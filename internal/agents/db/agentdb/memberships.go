@@ -8,13 +8,13 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
-	"testudo/internal/platform/sums"
+	"testudo/internal/platform/bucketsum"
 )
 
 // memberships is the part of the roster that lets two nodes compare and exchange the groups of
 // their agents without reading all of them.
 type memberships struct {
-	sums sums.Table // of groupsOf, for all agents that have groups
+	sums bucketsum.Table // of groupsOf, for all agents that have groups
 
 	// Each change of groupsOf gets the next number. latest holds the ids of the last changes, at
 	// the index number % len(latest).
@@ -55,10 +55,10 @@ func (r *records) noteGroups(id agent.ID, was string) {
 
 func (m *memberships) sumGroups(id agent.ID, was, is string) {
 	if was != "" && id > agent.Manager {
-		sums.Remove(&m.sums, int(id), was)
+		bucketsum.Remove(&m.sums, int(id), was)
 	}
 	if is != "" && id > agent.Manager {
-		sums.Add(&m.sums, int(id), is)
+		bucketsum.Add(&m.sums, int(id), is)
 	}
 }
 
@@ -90,7 +90,7 @@ func (r *records) inScope(s *membership.Scope) iter.Seq[agent.ID] {
 			if b.base > s.Last {
 				return
 			}
-			if at := uint32(b.base) % sums.Buckets / 8; slices.Max(s.Buckets[at:at+blockSize/8]) == 0 {
+			if at := uint32(b.base) % bucketsum.Buckets / 8; slices.Max(s.Buckets[at:at+blockSize/8]) == 0 {
 				continue
 			}
 			for i := range b.entries {
@@ -159,7 +159,7 @@ func (s *Store) MembershipsIn(buckets *membership.Buckets, after agent.ID) membe
 }
 
 // MembershipSums returns a copy of the sums of all memberships, including the waiting ones.
-func (s *Store) MembershipSums() *sums.Table {
+func (s *Store) MembershipSums() *bucketsum.Table {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
 	return new(s.roster.sums)

@@ -6,9 +6,9 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
+	"testudo/internal/platform/bucketsum"
 	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
-	"testudo/internal/platform/sums"
 )
 
 const selectRecord = "SELECT id, name, ip, node_name, version, `group`, last_keepalive, date_add, disconnection_time," +
@@ -108,7 +108,7 @@ func (c *recordReader) read(st *sqlitedb.Stmt) *record {
 	mark, _ := parseMark(c.sync)
 	c.setMark(mark)
 	c.buf = sqlitedb.AppendColumn(c.buf[:0], st, 12)
-	c.key = KeyHash(sums.Hash(c.buf))
+	c.key = KeyHash(bucketsum.Hash(c.buf))
 	return &c.record
 }
 

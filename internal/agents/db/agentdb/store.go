@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/commit"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
@@ -55,7 +55,7 @@ type Options struct {
 
 	// Release selects the schema version of a new file, and the version to which an older
 	// file is upgraded; see RunUpgrades. It may be nil.
-	Release *release.Current
+	Release *wazuhversion.Current
 
 	// AllowWrites lets SQL run statements that write.
 	AllowWrites bool

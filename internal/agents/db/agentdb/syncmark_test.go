@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 )
 
-func atNewest(o *Options) { o.Release = release.NewCurrent(release.Newest) }
+func atNewest(o *Options) { o.Release = wazuhversion.NewCurrent(wazuhversion.Newest) }
 
 // markWriters returns a function for each Store method that writes a sync_status. All of
 // them update agent 1.

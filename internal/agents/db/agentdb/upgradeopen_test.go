@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -45,11 +45,11 @@ func journalKeepalive(t *testing.T, s *Store, at int64) {
 
 func wantSchema(t *testing.T, s *Store, version int) {
 	t.Helper()
-	fresh := release.Baseline
+	fresh := wazuhversion.Baseline
 	if version == NewestSchema {
-		fresh = release.Newest
+		fresh = wazuhversion.Newest
 	}
-	want := describeSchema(t, start(t, func(o *Options) { o.Master, o.Release = true, release.NewCurrent(fresh) }))
+	want := describeSchema(t, start(t, func(o *Options) { o.Master, o.Release = true, wazuhversion.NewCurrent(fresh) }))
 	if got := describeSchema(t, s); s.Schema() != version || got != want {
 		t.Errorf("schema %d:\n%s\nwant %d:\n%s", s.Schema(), got, version, want)
 	}
@@ -60,7 +60,7 @@ func wantSchema(t *testing.T, s *Store, version int) {
 }
 
 func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
-	stored, logged := release.NewCurrent(release.Release{Major: 4, Minor: 12}), make(logLines, 100)
+	stored, logged := wazuhversion.NewCurrent(wazuhversion.Release{Major: 4, Minor: 12}), make(logLines, 100)
 	s := startFilled(t, Options{Release: stored, Log: slog.New(logged)})
 	ctx, stop := context.WithCancel(t.Context())
 	var task sync.WaitGroup
@@ -70,7 +70,7 @@ func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
 	wantSchema(t, s, BaseSchema)
 	before := dump(t, s, allContent)
 
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	if line := <-logged; line != "INFO The agent database was upgraded." {
 		t.Fatal(line)
 	}
@@ -90,9 +90,9 @@ func TestRunUpgrades_FollowsTheRelease(t *testing.T) {
 }
 
 func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := startFilled(t, Options{Release: stored})
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	s.upgradeOpenFile(t.Context(), func(ctx context.Context, fn func(context.Context) error) error {
 		journalKeepalive(t, s, 4000000001) // write it only now, because the backup has flushed the journal
 		return s.runExclusive(ctx, fn)
@@ -107,7 +107,7 @@ func TestUpgradeOpenFile_KeepsTheJournal(t *testing.T) {
 // backups. A node with either schema version can then take over as master.
 func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 	var l ledgertest.Ledger
-	ctx, stored := t.Context(), release.NewCurrent(release.Baseline)
+	ctx, stored := t.Context(), wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := startFilled(t, Options{Release: stored})
 	lead(t, s, &l)
 	last := agent.ID(1)
@@ -145,7 +145,7 @@ func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 		})
 	}
 	busy.Wait()
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	s.upgradeOpenFile(ctx, s.runExclusive)
 	close(upgraded)
 	all.Wait()
@@ -156,8 +156,8 @@ func TestUpgradeOpenFile_BusyElectedMaster(t *testing.T) {
 	const members = "SELECT count(*) n FROM belongs JOIN agent ON id = id_agent WHERE `group` = 'web'"
 	want := fmt.Sprintf(`[{"n":%d}]`, int(last))
 	wantRows(t, s, members, want)
-	for r, mark := range map[release.Release]string{release.Baseline: syncReq, release.Newest: "syncreq_status"} {
-		next := startFilled(t, Options{Release: release.NewCurrent(r)})
+	for r, mark := range map[wazuhversion.Release]string{wazuhversion.Baseline: syncReq, wazuhversion.Newest: "syncreq_status"} {
+		next := startFilled(t, Options{Release: wazuhversion.NewCurrent(r)})
 		for id := agent.ID(2); id <= last; id++ {
 			addAgent(t, next, id, id.String())
 		}
@@ -182,11 +182,11 @@ func TestRunBackups_CleansUpAfterAnUpgradeWhenOff(t *testing.T) {
 }
 
 func TestUpgradeOpenFile_FullDisk(t *testing.T) {
-	stored, board := release.NewCurrent(release.Baseline), status.NewBoard()
+	stored, board := wazuhversion.NewCurrent(wazuhversion.Baseline), status.NewBoard()
 	s := startFilled(t, Options{Release: stored, Health: board})
 	before := dump(t, s, allContent)
 	limitPages(t, s, 0)
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	s.upgradeOpenFile(t.Context(), s.runExclusive)
 	wantSchema(t, s, BaseSchema)
 	wantRows(t, s, allContent, before)
@@ -210,20 +210,20 @@ func TestUpgradeOpenFile_FullDisk(t *testing.T) {
 func TestOpen_ChoosesTheSchema(t *testing.T) {
 	s := startFilled(t, Options{})
 	before, o := dump(t, s, allContent), s.o
-	restart := func(r release.Release, want int) {
+	restart := func(r wazuhversion.Release, want int) {
 		t.Helper()
 		check.Must(t, s.Close())
-		o.Release = release.NewCurrent(r)
+		o.Release = wazuhversion.NewCurrent(r)
 		s = startAt(t, o)
 		wantSchema(t, s, want)
 		wantRows(t, s, allContent, before)
 	}
 	blocker := s.homePath("backup")
 	check.Must(t, os.WriteFile(blocker, nil, 0o600))
-	restart(release.Newest, BaseSchema) // the backup fails, so the file must not be upgraded
+	restart(wazuhversion.Newest, BaseSchema) // the backup fails, so the file must not be upgraded
 	check.Must(t, os.Remove(blocker))
-	restart(release.Newest, NewestSchema)
-	restart(release.Baseline, NewestSchema)
+	restart(wazuhversion.Newest, NewestSchema)
+	restart(wazuhversion.Baseline, NewestSchema)
 
 	_, err := s.Backup(t.Context())
 	check.Must(t, err)
@@ -234,15 +234,15 @@ func TestOpen_ChoosesTheSchema(t *testing.T) {
 		wantRows(t, s, allContent, before)
 	}
 
-	wantSchema(t, startAt(t, Options{Path: oldFile(t, 3), Master: true, Release: release.NewCurrent(release.Newest)}), NewestSchema)
+	wantSchema(t, startAt(t, Options{Path: oldFile(t, 3), Master: true, Release: wazuhversion.NewCurrent(wazuhversion.Newest)}), NewestSchema)
 }
 
 // Rebuilding an overwritten database must keep the upgraded schema, even though the newest
 // backup was made before the upgrade.
 func TestRefill_KeepsTheSchema(t *testing.T) {
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := startFilled(t, Options{Release: stored})
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	s.upgradeOpenFile(t.Context(), s.runExclusive)
 	before := dump(t, s, allContent)
 	check.Must(t, s.db.Load().WriteWithoutTx(t.Context(), func(c *sqlitedb.Conn) error {

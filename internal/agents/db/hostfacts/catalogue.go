@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/datamove"
 	"testudo/internal/agents/db/inventory"
-	"testudo/internal/agents/db/stay"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -35,11 +35,11 @@ type Config struct {
 	// Agents lists the agents whose last connection this node had, and IsOwn tests for one of them.
 	Agents func(context.Context) []agent.ID
 	IsOwn  func(context.Context, agent.ID) bool
-	// Standing is [stay.Keeper.Standing].
-	Standing func(context.Context, agent.ID, agenttable.Parts) stay.Standing
+	// Standing is [datamove.Keeper.Standing].
+	Standing func(context.Context, agent.ID, agenttable.Parts) datamove.Standing
 	// Platform returns the platform that an agent names in its keep-alives.
 	Platform func(context.Context, agent.ID) string
-	Pacer    *pace.Pacer
+	Pacer    *throttle.Pacer
 	Log      *slog.Logger
 }
 

@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/agents/db/datamove"
 	"testudo/internal/agents/db/inventory"
-	"testudo/internal/agents/db/stay"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 )
 
@@ -58,7 +58,7 @@ func newWorld(t testing.TB) *world {
 	check.Must(t, err)
 	t.Cleanup(func() { w.store.Close() })
 	w.Catalogue = New(Config{
-		Databases: w.store, Pacer: &pace.Pacer{},
+		Databases: w.store, Pacer: &throttle.Pacer{},
 		Agents: func(context.Context) []agent.ID {
 			if w.hasLeft.Load() {
 				return nil
@@ -67,8 +67,8 @@ func newWorld(t testing.TB) *world {
 		},
 		IsOwn:    func(context.Context, agent.ID) bool { return !w.hasLeft.Load() },
 		Platform: func(context.Context, agent.ID) string { return "rocky" },
-		Standing: func(_ context.Context, _ agent.ID, parts agenttable.Parts) stay.Standing {
-			return stay.Standing{InDoubt: w.doubt.Load()&uint32(parts) != 0}
+		Standing: func(_ context.Context, _ agent.ID, parts agenttable.Parts) datamove.Standing {
+			return datamove.Standing{InDoubt: w.doubt.Load()&uint32(parts) != 0}
 		},
 	})
 	return w

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 )
 
@@ -95,7 +95,7 @@ func BenchmarkUpgrade(b *testing.B) {
 	check.Must(b, old.CloseFile(b.Context(), 1))
 	data, err := os.ReadFile(old.path(1))
 	check.Must(b, err)
-	s := openStore(b, Options{Release: release.NewCurrent(release.Newest)})
+	s := openStore(b, Options{Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 	for id := agent.ID(1); b.Loop(); id++ {
 		b.StopTimer()
 		check.Must(b, os.WriteFile(s.path(id), data, fileMode))

@@ -4,7 +4,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -127,6 +127,6 @@ func (s *Store) noteLackingTable(f *file) {
 	s.lackingTables.Do(func() {
 		s.o.Log.Warn("An agent reports users, groups, services or browser extensions. Rules see their changes, but storing them needs the databases of release 4.14.",
 			"agent", f.id.String(), "schema", int(f.version),
-			"remedy", "Set 'version: "+release.Newest.String()+"' in the master's etc/testudo.yaml and restart it. In a home with a Wazuh installation, upgrade or remove that too.")
+			"remedy", "Set 'version: "+wazuhversion.Newest.String()+"' in the master's etc/testudo.yaml and restart it. In a home with a Wazuh installation, upgrade or remove that too.")
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 )
 
 const (
@@ -38,7 +38,7 @@ func openLimit(o Options) int {
 	case o.MaxIdle < defaultMaxIdle:
 		limit = o.MaxIdle
 	default:
-		limit = max(o.MaxIdle, garbage.Fit(defaultMaxOpen*memoryPerFile)/memoryPerFile)
+		limit = max(o.MaxIdle, gctune.Fit(defaultMaxOpen*memoryPerFile)/memoryPerFile)
 	}
 	budget := cmp.Or(o.Descriptors, descriptors.New(descriptors.Limit(), nil, nil))
 	share := budget.Claim("agents' databases", descriptors.Large, limit*descriptorsPerFile)
@@ -46,7 +46,7 @@ func openLimit(o Options) int {
 }
 
 // leastCache returns the least page cache of all open transactions together.
-var leastCache = sync.OnceValue(func() int { return garbage.Fit(2*defaultMaxOpen*cachePerFile) / 2 })
+var leastCache = sync.OnceValue(func() int { return gctune.Fit(2*defaultMaxOpen*cachePerFile) / 2 })
 
 // cacheFullLocked reports whether the open transactions keep too many pages in memory.
 func (s *Store) cacheFullLocked() bool {

@@ -15,10 +15,10 @@ import (
 
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -44,8 +44,8 @@ type Options struct {
 	Backups  string           // directory for the backups taken before an upgrade; defaults to Dir
 
 	// Release decides the schema version of new files. Older files are upgraded to that
-	// version at their next use. nil means release.Baseline.
-	Release *release.Current
+	// version at their next use. nil means wazuhversion.Baseline.
+	Release *wazuhversion.Current
 
 	// MaxIdle is how many files stay open although their agents send nothing; 0 means 64.
 	MaxIdle int
@@ -175,7 +175,7 @@ func (o Options) withDefaults() Options {
 	}
 	o.MaxOpen = openLimit(o)
 	if o.QueueBytes < 1 {
-		o.QueueBytes = garbage.Fit(defaultQueueBytes)
+		o.QueueBytes = gctune.Fit(defaultQueueBytes)
 	}
 	if o.MaxResults < 1 {
 		o.MaxResults = defaultMaxResults

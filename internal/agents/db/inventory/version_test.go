@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 )
 
@@ -28,7 +28,7 @@ func wantState(t *testing.T, s *Store, id agent.ID, want string) {
 func TestUpgrade_ReleaseRisesWhileRunning(t *testing.T) {
 	const closed, open, inTransaction, unused, fresh, ancient = 1, 2, 3, 4, 5, 6
 	var log strings.Builder
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := openStore(t, Options{Release: stored, Backups: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))})
 	for _, id := range []agent.ID{closed, open, unused} {
 		check.Must(t, addHotfix(t, s, id, "KB1"))
@@ -39,7 +39,7 @@ func TestUpgrade_ReleaseRisesWhileRunning(t *testing.T) {
 	oldFile(t, s.path(ancient), 4)
 	before, _ := os.ReadFile(s.path(unused))
 
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	for _, id := range []agent.ID{inTransaction, closed, open, fresh, ancient} {
 		if reply, err := s.Query(t.Context(), id, addUser); reply != "ok " || err != nil {
 			t.Errorf("agent %s: %q, %v", id, reply, err)
@@ -69,7 +69,7 @@ func TestUpgrade_OnlyAsFarAsAskedAndNeverBack(t *testing.T) {
 		minor           int
 		version, hotfix string
 	}{{11, "14", "KB1"}, {7, "14", "KB2"}, {13, "15", "KB3"}, {14, "16", "KB4"}, {7, "16", "KB5"}} {
-		s = openStore(t, Options{Dir: s.o.Dir, Release: release.NewCurrent(release.Release{Major: 4, Minor: step.minor})})
+		s = openStore(t, Options{Dir: s.o.Dir, Release: wazuhversion.NewCurrent(wazuhversion.Release{Major: 4, Minor: step.minor})})
 		check.Must(t, addHotfix(t, s, 1, step.hotfix))
 		want += "," + step.hotfix
 		wantState(t, s, 1, step.version+" "+want)
@@ -78,11 +78,11 @@ func TestUpgrade_OnlyAsFarAsAskedAndNeverBack(t *testing.T) {
 }
 
 func TestUpgrade_FailureLeavesTheFileInUse(t *testing.T) {
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := openStore(t, Options{Release: stored, Writable: true})
 	check.Must(t, addHotfix(t, s, 1, "KB1"))
 	query(t, s, 1, "CREATE INDEX obstacle ON sys_programs (triaged)")
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	check.Must(t, addHotfix(t, s, 1, "KB2"))
 	query(t, s, 1, "SELECT triaged FROM sys_osinfo, vuln_cves") // these still exist, so the failed upgrade was rolled back
 	query(t, s, 1, "DROP INDEX obstacle")
@@ -101,12 +101,12 @@ func endUpgradePause(t *testing.T, s *Store, id agent.ID) {
 
 func TestUpgrade_BackupsLeaveTheReserveFree(t *testing.T) {
 	var log strings.Builder
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	s := openStore(t, Options{Release: stored, Backups: t.TempDir(), Log: slog.New(slog.NewTextHandler(&log, nil))})
 	free := int64(maxReserve)
 	s.diskSpace = func(string) (int64, int64) { return free, 1 << 40 }
 	check.Must(t, addHotfix(t, s, 1, "KB1"))
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	check.Must(t, addHotfix(t, s, 1, "KB2"))
 	wantState(t, s, 1, "13 KB1,KB2")
 	if backups, _ := os.ReadDir(s.o.Backups); len(backups) > 0 || !strings.Contains(log.String(), "has 1024 MiB free and needs 1025 MiB") {

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/indexertest"
 )
 
@@ -39,7 +39,7 @@ func (s *fakeScanner) find(list string) {
 
 func newScanningNode(t *testing.T, mock *indexertest.Mock, s *fakeScanner, name string, master *testNode) *testNode {
 	n := newNode(t, &indexertest.Server{URL: mock.URL}, name, master, 1)
-	n.Scanner, n.FindingsCluster, n.Pacer = s, "Prod", new(pace.Pacer)
+	n.Scanner, n.FindingsCluster, n.Pacer = s, "Prod", new(throttle.Pacer)
 	n.restart()
 	return n
 }

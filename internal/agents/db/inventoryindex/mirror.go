@@ -19,8 +19,8 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/opensearch"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -49,9 +49,9 @@ type Config struct {
 
 	SkipsTables bool // leave the indices of the inventory alone
 
-	Scanner         Scanner     // nil leaves the index of vulnerabilities alone
-	FindingsCluster string      // replaces Cluster for that index
-	Pacer           *pace.Pacer // paces the work on that index
+	Scanner         Scanner         // nil leaves the index of vulnerabilities alone
+	FindingsCluster string          // replaces Cluster for that index
+	Pacer           *throttle.Pacer // paces the work on that index
 
 	Log    *slog.Logger
 	Health *status.Board

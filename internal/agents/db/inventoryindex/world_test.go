@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/agents/db/inventory"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/opensearch"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -57,7 +57,7 @@ func newMaster(t *testing.T, agents ...agent.ID) *testNode {
 func newNode(t *testing.T, server *indexertest.Server, name string, master *testNode, agents ...agent.ID) *testNode {
 	n := &testNode{T: t, server: server, master: master, rows: map[agent.ID]agentdb.Agent{}, now: start}
 	store, err := inventory.Open(inventory.Options{
-		Dir: t.TempDir(), Release: release.NewCurrent(release.Newest),
+		Dir: t.TempDir(), Release: wazuhversion.NewCurrent(wazuhversion.Newest),
 		Registered: func(id agent.ID) bool {
 			n.rowsMu.Lock()
 			defer n.rowsMu.Unlock()

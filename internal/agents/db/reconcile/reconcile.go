@@ -12,7 +12,7 @@ import (
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -79,7 +79,7 @@ type Config struct {
 	Keys     *keytable.Table // the node's keys; if nil, the Reconciler reads client.keys itself
 	IsMaster func() bool     // reports the node's current role; nil means worker
 	NodeName string
-	Release  *release.Current // supplies the version for the node's own row
+	Release  *wazuhversion.Current // supplies the version for the node's own row
 	Agents   Agents
 	Groups   Groups
 	Self     Self

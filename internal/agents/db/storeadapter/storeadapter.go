@@ -79,13 +79,13 @@ func (r Table) DistinctGroups(ctx context.Context, after string) (page []byte, m
 	return p.JSON, p.More, err
 }
 
-// DisconnectSilent implements census.Source.
+// DisconnectSilent implements agentstatus.Source.
 func (r Table) DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error) {
 	p, err := r.Store.DisconnectSilent(ctx, after, silence, sync)
 	return p.JSON, p.More, err
 }
 
-// CountAgents implements census.Source.
+// CountAgents implements agentstatus.Source.
 func (r Table) CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error) {
 	c, err := r.Counts(ctx)
 	return c.ByNode, err

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -64,7 +64,7 @@ func (c *Client) Close() error {
 }
 
 // Call sends a request and returns the reply, split into its first word and the rest.
-// It may return a *fault.Error with one of these codes (docs/reference/errors.md):
+// It may return a *errcode.Error with one of these codes (docs/reference/errors.md):
 //   - 2003: the reply is "err TEXT"; TEXT is the error's extra message
 //   - 2005: the database is unreachable
 //   - 2007: the connection failed or the reply is malformed
@@ -80,16 +80,16 @@ func (c *Client) Call(ctx context.Context, request string) (Status, []byte, erro
 		return "", nil, err
 	}
 	if len(text) >= replyBytes {
-		return "", nil, fault.New(fault.DatabaseTooLarge, nil)
+		return "", nil, errcode.New(errcode.DatabaseTooLarge, nil)
 	}
 	status, payload := parseReply(text)
 	switch status {
 	case StatusError:
-		return status, payload, fault.New(fault.DatabaseRefused, string(payload))
+		return status, payload, errcode.New(errcode.DatabaseRefused, string(payload))
 	case StatusOK, StatusMore, StatusIgnored:
 		return status, payload, nil
 	}
-	return "", nil, fault.New(fault.DatabaseRead, fmt.Sprintf("not a reply: %.32q", text))
+	return "", nil, errcode.New(errcode.DatabaseRead, fmt.Sprintf("not a reply: %.32q", text))
 }
 
 // Query sends a request and returns the whole reply, including its first word. Errors
@@ -114,7 +114,7 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 	case <-c.closed:
 		return nil, unixsock.ErrClosed
 	case <-ctx.Done():
-		return nil, fault.Wrap(fault.DatabaseRead, "all connections are busy", context.Cause(ctx))
+		return nil, errcode.Wrap(errcode.DatabaseRead, "all connections are busy", context.Cause(ctx))
 	}
 	defer func() { c.slots <- conn }()
 	for {
@@ -123,7 +123,7 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 			fresh, err := connect(ctx, c.path)
 			if err != nil {
 				conn = nil
-				return nil, fault.Wrap(fault.DatabaseUnreachable, c.path, err)
+				return nil, errcode.Wrap(errcode.DatabaseUnreachable, c.path, err)
 			}
 			conn = fresh
 		}
@@ -138,7 +138,7 @@ func (c *Client) exchange(ctx context.Context, request string) ([]byte, error) {
 		if _, unsent := errors.AsType[*unixsock.UnsentError](err); unsent && kept {
 			continue
 		}
-		return nil, fault.Wrap(fault.DatabaseRead, nil, err)
+		return nil, errcode.Wrap(errcode.DatabaseRead, nil, err)
 	}
 }
 
@@ -151,8 +151,8 @@ func (c *Client) run(ctx context.Context, request string) error {
 // Refusal extracts TEXT from the error that a Client returns for an "err TEXT" reply.
 // ok is false for any other error.
 func Refusal(err error) (text string, ok bool) {
-	e, is := errors.AsType[*fault.Error](err)
-	if !is || e.Code != fault.DatabaseRefused {
+	e, is := errors.AsType[*errcode.Error](err)
+	if !is || e.Code != errcode.DatabaseRefused {
 		return "", false
 	}
 	text, ok = e.Extra.(string)

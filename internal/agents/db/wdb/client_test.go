@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
 )
@@ -89,7 +89,7 @@ func TestClient_Replies(t *testing.T) {
 	for reply, want := range map[string]struct {
 		status  Status
 		payload string
-		code    fault.Code
+		code    errcode.Code
 	}{
 		"ok":                       {StatusOK, "", 0},
 		"ok ":                      {StatusOK, "", 0},
@@ -97,17 +97,17 @@ func TestClient_Replies(t *testing.T) {
 		"due [1]":                  {StatusMore, "[1]", 0},
 		"ign x":                    {StatusIgnored, "x", 0},
 		`{"error":0, "data":{}}`:   {StatusOK, `{"error":0, "data":{}}`, 0},
-		"err no such thing":        {StatusError, "no such thing", fault.DatabaseRefused},
-		"err":                      {StatusError, "", fault.DatabaseRefused},
-		"nonsense":                 {"", "", fault.DatabaseRead},
-		strings.Repeat("x", 65536): {"", "", fault.DatabaseTooLarge},
-		"(hang up)":                {"", "", fault.DatabaseRead},
+		"err no such thing":        {StatusError, "no such thing", errcode.DatabaseRefused},
+		"err":                      {StatusError, "", errcode.DatabaseRefused},
+		"nonsense":                 {"", "", errcode.DatabaseRead},
+		strings.Repeat("x", 65536): {"", "", errcode.DatabaseTooLarge},
+		"(hang up)":                {"", "", errcode.DatabaseRead},
 	} {
 		status, payload, err := c.Call(t.Context(), reply)
 		if status != want.status || string(payload) != want.payload {
 			t.Errorf("%.40q: %q %q, want %q %q", reply, status, payload, want.status, want.payload)
 		}
-		if want.code == 0 && err != nil || want.code != 0 && !fault.Has(err, want.code) {
+		if want.code == 0 && err != nil || want.code != 0 && !errcode.Has(err, want.code) {
 			t.Errorf("%.40q: %v, want %d", reply, err, want.code)
 		}
 	}
@@ -135,7 +135,7 @@ func TestClient_ServerReplacedOrAbsent(t *testing.T) {
 	stop()
 	absent := Dial(filepath.Join(filepath.Dir(f.path), "absent"), ClientOptions{})
 	defer absent.Close()
-	if err := absent.run(t.Context(), "x"); !fault.Has(err, fault.DatabaseUnreachable) {
+	if err := absent.run(t.Context(), "x"); !errcode.Has(err, errcode.DatabaseUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -170,7 +170,7 @@ func TestClient_Bounds(t *testing.T) {
 	if _, _, err := c.Call(t.Context(), strings.Repeat("x", 65537)); !errors.Is(err, ErrRequestTooLong) {
 		t.Errorf("got %v", err)
 	}
-	if err := c.run(t.Context(), "wait"); !errors.Is(err, context.DeadlineExceeded) || !fault.Has(err, fault.DatabaseRead) {
+	if err := c.run(t.Context(), "wait"); !errors.Is(err, context.DeadlineExceeded) || !errcode.Has(err, errcode.DatabaseRead) {
 		t.Errorf("got %v", err)
 	}
 	close(release)
@@ -297,7 +297,7 @@ func TestExternal_AgentLargerThanAPage(t *testing.T) {
 	if _, _, _, err := e.PendingInfo(t.Context(), 10); !errors.Is(err, errStuck) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := e.AllGroups(t.Context()); !errors.Is(err, fault.New(fault.DatabaseRead, nil)) && !errors.Is(err, errStuck) {
+	if _, err := e.AllGroups(t.Context()); !errors.Is(err, errcode.New(errcode.DatabaseRead, nil)) && !errors.Is(err, errStuck) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
 )
@@ -56,13 +56,13 @@ func rowsOf[T any](ctx context.Context, e *External, request string) (rows []T, 
 		return nil, err
 	}
 	if err := json.Unmarshal(p.JSON, &rows); err != nil {
-		return nil, fault.Wrap(fault.DatabaseRead, "the reply is not a list of rows", err)
+		return nil, errcode.Wrap(errcode.DatabaseRead, "the reply is not a list of rows", err)
 	}
 	return rows, nil
 }
 
 // SQL returns the rows of a statement as a JSON array. It returns
-// fault.DatabaseTooLarge if they don't fit into one reply.
+// errcode.DatabaseTooLarge if they don't fit into one reply.
 func (e *External) SQL(ctx context.Context, statement string) ([]byte, error) {
 	p, err := e.page(ctx, "global sql "+statement)
 	return p.JSON, err

@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // rowsAtOnce is the initial page size of eachRow. It is halved whenever a reply is
@@ -20,7 +20,7 @@ const rowsAtOnce = 500
 func eachRow[T any](ctx context.Context, e *External, next func(limit int) string, take func(T)) error {
 	for limit := rowsAtOnce; ; {
 		rows, err := rowsOf[T](ctx, e, "global sql "+next(limit))
-		if errors.Is(err, fault.New(fault.DatabaseTooLarge, nil)) && limit > 1 {
+		if errors.Is(err, errcode.New(errcode.DatabaseTooLarge, nil)) && limit > 1 {
 			limit /= 2
 			continue
 		}

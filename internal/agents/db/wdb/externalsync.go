@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // ReportAll marks all of the node's agents for sending to the master.
@@ -146,7 +146,7 @@ func (e *External) fetchPages(ctx context.Context, k *unconfirmed, request strin
 func countAgents(page []byte) (n int, empty bool, err error) {
 	v, err := decode(string(page))
 	if err != nil || !v.IsArray() {
-		return 0, false, fault.New(fault.DatabaseRead, "the reply is not a list")
+		return 0, false, errcode.New(errcode.DatabaseRead, "the reply is not a list")
 	}
 	for element := range v.All() {
 		if data := element.Get("data"); data.IsArray() {
@@ -243,7 +243,7 @@ func (e *External) GroupsHash(ctx context.Context) (hash string, ok bool, err er
 	case err != nil:
 		return "", false, err
 	case len(rows) == 0:
-		return "", false, fault.New(fault.DatabaseRead, "an answer without a hash")
+		return "", false, errcode.New(errcode.DatabaseRead, "an answer without a hash")
 	case rows[len(rows)-1].Hash == nil:
 		return "", false, nil
 	}
@@ -275,7 +275,7 @@ func (e *External) groupsOf(ctx context.Context, ids []agent.ID, out map[agent.I
 		Name *string  `json:"name"` // absent if the agent has no group
 	}](ctx, e, "global sql SELECT a.id AS id, g.name AS name FROM agent a LEFT JOIN belongs b ON b.id_agent = a.id "+
 		"LEFT JOIN `group` g ON g.id = b.id_group WHERE a.id IN ("+strings.Join(list, ",")+") ORDER BY a.id, b.priority")
-	if errors.Is(err, fault.New(fault.DatabaseTooLarge, nil)) && len(ids) > 1 {
+	if errors.Is(err, errcode.New(errcode.DatabaseTooLarge, nil)) && len(ids) > 1 {
 		half := len(ids) / 2
 		if err := e.groupsOf(ctx, ids[:half], out); err != nil {
 			return err

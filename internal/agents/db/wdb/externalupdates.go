@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Missing returns the ids for which the database has no agent.
@@ -42,7 +42,7 @@ func (e *External) SetUpdates(ctx context.Context, updates []agentreport.Update)
 	for _, u := range distinct {
 		for ids := range slices.Chunk(agents[u], agentreport.LookupBatch) {
 			err := e.client.run(ctx, updateStatement(&u, ids, true))
-			if fault.Has(err, fault.DatabaseRefused) { // retry without status_code, a column added in Wazuh 4.6
+			if errcode.Has(err, errcode.DatabaseRefused) { // retry without status_code, a column added in Wazuh 4.6
 				err = e.client.run(ctx, updateStatement(&u, ids, false))
 			}
 			if err != nil {

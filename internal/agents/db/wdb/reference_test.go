@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/need"
 	"testudo/internal/testkit/shortdir"
 )
@@ -97,8 +97,8 @@ func reference(t *testing.T) string {
 func referencePair(t *testing.T) (theirs *rawClient, ours *world) {
 	t.Helper()
 	socket := reference(t)
-	installed, _ := release.Installed(strings.TrimSuffix(socket, "queue/db/wdb"))
-	return newRawClient(t, socket), newWorld(t, Options{SQLWrites: true, Release: release.NewCurrent(installed)})
+	installed, _ := wazuhversion.Installed(strings.TrimSuffix(socket, "queue/db/wdb"))
+	return newRawClient(t, socket), newWorld(t, Options{SQLWrites: true, Release: wazuhversion.NewCurrent(installed)})
 }
 
 // unixTime matches Unix timestamps, so that withoutNow can mask those of the current

@@ -6,11 +6,11 @@ import (
 	"testing"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestServer_FollowsTheRelease(t *testing.T) {
-	stored := release.NewCurrent(release.Baseline)
+	stored := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	w := newWorld(t, Options{Release: stored})
 	w.want(`global insert-agent {"id":1,"name":"one","date_add":5,"group":"a/b"}`, "ok")
 	const groups, badInsert = `global sync-agent-groups-get {"condition":"all"}`, `global insert-agent {"id":2,"name":"two","date_add":5,"group":"a,.."}`
@@ -22,7 +22,7 @@ func TestServer_FollowsTheRelease(t *testing.T) {
 		t.Error(w.ask(`{"command":"getstats"}`))
 	}
 
-	stored.Set(release.Newest)
+	stored.Set(wazuhversion.Newest)
 	w.want(groups, `ok [{"data":[{"id":1,"name":"one","groups":[]}]}]`)
 	w.want("global get-all-agents x", "err Invalid arguments 'last_id' or 'context' not found")
 	w.want(badInsert, "err Cannot execute Global database query; invalid group name")
@@ -32,8 +32,8 @@ func TestServer_FollowsTheRelease(t *testing.T) {
 }
 
 func TestServer_DeleteGroupWithoutDefault(t *testing.T) {
-	for r, want := range map[release.Release]string{release.Baseline: "ok", {Major: 4, Minor: 8}: "err Error deleting group in global.db."} {
-		w := newWorld(t, Options{Release: release.NewCurrent(r)})
+	for r, want := range map[wazuhversion.Release]string{wazuhversion.Baseline: "ok", {Major: 4, Minor: 8}: "err Error deleting group in global.db."} {
+		w := newWorld(t, Options{Release: wazuhversion.NewCurrent(r)})
 		w.want(`global insert-agent {"id":1,"name":"one","date_add":5}`, "ok")
 		w.want("global insert-agent-group web", "ok")
 		w.want("global insert-agent-group db", "ok")

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/db/taskdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
@@ -41,7 +41,7 @@ type Options struct {
 	Tasks        string        // path of the task database, HOME/queue/tasks/tasks.db; "" for none
 
 	// Release decides the replies that differ between Wazuh's releases. It may be nil.
-	Release *release.Current
+	Release *wazuhversion.Current
 
 	// The settings that the JSON command getconfig reports.
 	Backup   config.Backup

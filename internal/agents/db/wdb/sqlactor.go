@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Querier answers requests in the socket's protocol. [Server] and [Client] implement it.
@@ -28,17 +28,17 @@ func (a Actor) Do(ctx context.Context, command string) (string, error) {
 	case err != nil:
 		return "", err
 	case len(answer) >= MaxReply:
-		return "", fault.New(fault.DatabaseTooLarge, nil)
+		return "", errcode.New(errcode.DatabaseTooLarge, nil)
 	case Status(status) == StatusError:
-		return "", fault.New(fault.DatabaseRefused, payload)
+		return "", errcode.New(errcode.DatabaseRefused, payload)
 	case Status(status) != StatusOK:
-		return "", fault.New(fault.DatabaseRead, fmt.Sprintf("not a reply: %.32q", answer))
+		return "", errcode.New(errcode.DatabaseRead, fmt.Sprintf("not a reply: %.32q", answer))
 	}
 	return payload, nil
 }
 
 // SQL returns the rows of a statement as a JSON array. It replaces bytes that aren't
-// UTF-8, and returns fault.DatabaseTooLarge if the rows don't fit into one reply.
+// UTF-8, and returns errcode.DatabaseTooLarge if the rows don't fit into one reply.
 func (a Actor) SQL(ctx context.Context, statement string) ([]byte, error) {
 	rows, err := a.Do(ctx, "sql "+statement)
 	return []byte(strings.ToValidUTF8(rows, "\ufffd")), err

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/sorted"
 )
 
@@ -65,7 +65,7 @@ func (s *Server) appendStats(dst []byte, prefix string, figure func(*verbStats) 
 // appendBreakdown appends {"db":{...},"tables":{"GROUP":{...}}} for the verbs that release
 // r lists in its statistics. In a.verbs, the verbs of each group must be adjacent, and the
 // group "db" must come first.
-func (a *actor) appendBreakdown(dst []byte, r release.Release, timed bool, figure func(*verbStats) int64) []byte {
+func (a *actor) appendBreakdown(dst []byte, r wazuhversion.Release, timed bool, figure func(*verbStats) int64) []byte {
 	dst = append(dst, `{"db":{`...)
 	open := []string{"db"} // the currently open JSON objects
 	if timed && a.opens {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/taskdb"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/cjson"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
@@ -172,11 +172,11 @@ func (t EmbeddedTasks) SQL(ctx context.Context, statement string) ([]byte, error
 	rows, err := t.db.SQL(ctx, statement, replyBytes, false)
 	switch {
 	case errors.Is(err, taskdb.ErrOpen):
-		return nil, fault.Wrap(fault.DatabaseUnreachable, "the task database", err)
+		return nil, errcode.Wrap(errcode.DatabaseUnreachable, "the task database", err)
 	case err != nil:
-		return nil, fault.Wrap(fault.DatabaseRefused, "the task database", err)
+		return nil, errcode.Wrap(errcode.DatabaseRefused, "the task database", err)
 	case len(rows) > replyBytes:
-		return nil, fault.New(fault.DatabaseTooLarge, nil)
+		return nil, errcode.New(errcode.DatabaseTooLarge, nil)
 	}
 	return rows, nil
 }

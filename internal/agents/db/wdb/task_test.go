@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // The server answers the requests that Wazuh's task manager sends while it upgrades agents.
@@ -74,7 +74,7 @@ func TestEmbeddedTasks_SQL(t *testing.T) {
 		t.Errorf("got %s, %v", rows, err)
 	}
 	_, err = w.server.Tasks().SQL(t.Context(), "SELECT hex(zeroblob(40000))")
-	if !errors.Is(err, fault.New(fault.DatabaseTooLarge, nil)) {
+	if !errors.Is(err, errcode.New(errcode.DatabaseTooLarge, nil)) {
 		t.Errorf("a large result: got %v", err)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
@@ -48,7 +48,7 @@ var condition = status.Declaration{
 // Options configures a Server. A zero limit gets the default named in its comment.
 type Options struct {
 	Path    string
-	Release *release.Current // the socket is created only for a release that has it
+	Release *wazuhversion.Current // the socket is created only for a release that has it
 
 	Connections int   // default 64
 	BodyBytes   int64 // default 256 MiB, the largest upload of a Wazuh worker

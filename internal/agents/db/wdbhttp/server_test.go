@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
@@ -37,7 +37,7 @@ type world struct {
 func start(t *testing.T, o Options) *world {
 	t.Helper()
 	dir := shortdir.New(t)
-	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, "global.db"), Release: release.NewCurrent(release.Newest)})
+	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(dir, "global.db"), Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 	check.Must(t, err)
 	w := &world{t: t, log: check.NewLog()}
 	if o.Path == "" {
@@ -72,7 +72,7 @@ func start(t *testing.T, o Options) *world {
 // serving is like start, and waits for the socket.
 func serving(t *testing.T, o Options) *world {
 	t.Helper()
-	o.Release = release.NewCurrent(release.Newest)
+	o.Release = wazuhversion.NewCurrent(wazuhversion.Newest)
 	w := start(t, o)
 	w.awaitSocket()
 	return w
@@ -165,12 +165,12 @@ func TestLimits(t *testing.T) {
 }
 
 func TestSocket_FollowsTheRelease(t *testing.T) {
-	current := release.NewCurrent(release.Baseline)
+	current := wazuhversion.NewCurrent(wazuhversion.Baseline)
 	w := start(t, Options{Release: current})
 	if _, err := os.Stat(w.o.Path); err == nil {
 		t.Error("4.7.5 has the socket")
 	}
-	current.Set(release.Newest)
+	current.Set(wazuhversion.Newest)
 	w.awaitSocket()
 	if info, err := os.Stat(w.o.Path); err != nil || info.Mode().Perm() != 0o660 {
 		t.Errorf("socket: %v, %v", info, err)
@@ -193,7 +193,7 @@ func TestSocket_OfAnotherProcessIsLeftAlone(t *testing.T) {
 	other, err := unixsock.Listen(filepath.Join(shortdir.New(t), "s"), 0o600)
 	check.Must(t, err)
 	defer other.Close()
-	w := start(t, Options{Path: other.Path(), Release: release.NewCurrent(release.Newest)})
+	w := start(t, Options{Path: other.Path(), Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 	check.Eventually(t, "the warning", func() bool { return w.log.Count("Can't create the agent database's HTTP socket") == 1 })
 	check.Must(t, other.Check())
 }

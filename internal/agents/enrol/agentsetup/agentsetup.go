@@ -22,7 +22,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/child"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lazyregexp"
@@ -66,7 +66,7 @@ func (o Options) Validate() error {
 
 // Setup holds the values in the commands.
 type Setup struct {
-	Version   release.Release
+	Version   wazuhversion.Release
 	Variables []string // NAME=VALUE for the installer, without characters that a shell would interpret
 	Password  string   // "" if enrolment needs none
 	Notes     []string // warnings about setups in which the commands aren't enough
@@ -88,7 +88,7 @@ func New(cfg *config.Config, o Options) (*Setup, error) {
 	case !cfg.Auth.Present || cfg.Auth.Disabled || !cfg.Auth.RemoteEnrollment:
 		return nil, errors.New("agents don't enrol at this node; use another node, or create a key with 'testudo agents add NAME'")
 	}
-	choice, err := release.Choose(cfg.Home, cfg.Testudo.Version)
+	choice, err := wazuhversion.Choose(cfg.Home, cfg.Testudo.Version)
 	if err != nil {
 		return nil, err
 	}

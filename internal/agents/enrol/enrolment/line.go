@@ -7,16 +7,16 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // LineOptions holds the node's settings that affect how request lines are parsed.
 type LineOptions struct {
 	WantPassword bool
 	Password     agent.Secret
-	UseSourceIP  bool             // default to the peer's address instead of "any"
-	Release      *release.Current // the manager's release
-	AllowHigher  bool             // agents may be newer than the manager
+	UseSourceIP  bool                  // default to the peer's address instead of "any"
+	Release      *wazuhversion.Current // the manager's release
+	AllowHigher  bool                  // agents may be newer than the manager
 	// TooNew, if set, is called for each agent that is refused for its version.
 	TooNew func(name, version string)
 }
@@ -65,7 +65,7 @@ func (l *lineReader) password(want agent.Secret) bool {
 	return (l.skip("OSSEC PASS: \ufeff") || l.skip("OSSEC PASS: ")) && l.skip(want.Reveal()) && (l.skip(" ") || l.skip("\r "))
 }
 
-func (l *lineReader) name(own release.Release) (string, error) {
+func (l *lineReader) name(own wazuhversion.Release) (string, error) {
 	if !l.skip("OSSEC A:'") {
 		return "", refusal(TextInvalidRequest)
 	}
@@ -144,7 +144,7 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 // IsTooNew reports whether an agent's version, such as "v4.8.0", is too new for a manager
 // of the given release that doesn't set allow_higher_versions. It compares only the major
 // and minor numbers, and treats a missing or malformed number as 0.
-func IsTooNew(version string, own release.Release) bool {
+func IsTooNew(version string, own wazuhversion.Release) bool {
 	major, minor := versionNumbers(version)
 	return own.ChecksAgentVersions() && !own.Since(major, minor, 0)
 }

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 var peer = netip.MustParseAddr("192.0.2.9")
@@ -182,7 +182,7 @@ func TestIsTooNew(t *testing.T) {
 		"W v4.9": true, "Wazuh v4.9": false, "4..8": true, ".5": true, "x": false, "v4.7.5-rc99": false, "junk 9.9": false,
 		"123456789v5.0": true, "v 5.0": true, "v-5.0": false, "5v4.7": false,
 	} {
-		if got := IsTooNew(version, release.Baseline); got != want {
+		if got := IsTooNew(version, wazuhversion.Baseline); got != want {
 			t.Errorf("%q: %v", version, got)
 		}
 	}
@@ -295,18 +295,18 @@ func FuzzParseLine(f *testing.F) {
 func TestParseLine_FollowsTheRelease(t *testing.T) {
 	const higher = "Agent version must be lower or equal to manager version"
 	for _, test := range []struct {
-		own                    release.Release
+		own                    wazuhversion.Release
 		line, messages, tooNew string
 	}{
-		{release.Baseline, "OSSEC A:'.hidden'", "", ""},
-		{release.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`, ""},
-		{release.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`, "web v4.14.7"},
-		{release.Newest, "OSSEC A:'web' V:'v4.14.9'", "", ""},
-		{release.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", "", ""},
+		{wazuhversion.Baseline, "OSSEC A:'.hidden'", "", ""},
+		{wazuhversion.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`, ""},
+		{wazuhversion.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`, "web v4.14.7"},
+		{wazuhversion.Newest, "OSSEC A:'web' V:'v4.14.9'", "", ""},
+		{wazuhversion.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", "", ""},
 	} {
 		var messages, tooNew string
 		_, err := ParseLine([]byte(test.line), netip.IPv6Loopback(), LineOptions{
-			Release: release.NewCurrent(test.own), TooNew: func(name, version string) { tooNew = name + " " + version },
+			Release: wazuhversion.NewCurrent(test.own), TooNew: func(name, version string) { tooNew = name + " " + version },
 		})
 		if r, refused := errors.AsType[*Refusal](err); refused {
 			messages = fmt.Sprintf("%q", r.Messages(test.own))

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 const (
@@ -99,7 +99,7 @@ func (r *Refusal) Line() []byte {
 }
 
 // Messages returns the messages that a node of the given release sends to a refused agent.
-func (r *Refusal) Messages(own release.Release) [][]byte {
+func (r *Refusal) Messages(own wazuhversion.Release) [][]byte {
 	if own.JoinsRefusals() {
 		return [][]byte{append(r.Line(), ". "+unable...)}
 	}

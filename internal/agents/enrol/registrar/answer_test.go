@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // ask stands in for package sendsync: it passes a worker's request to the master.
@@ -441,13 +441,13 @@ func TestWorker_Retries(t *testing.T) {
 }
 
 func TestRefusals_GroupNamesOfLaterReleases(t *testing.T) {
-	own := new(release.Current)
+	own := new(wazuhversion.Current)
 	w := newFixture(t, func(c *MasterConfig) { c.Release = own })
 	if err := os.Mkdir(filepath.Join(w.dir, "etc/shared/a@b"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	w.enrol(t, line("before", "G:'a@b'"))
-	own.Set(release.Newest)
+	own.Set(wazuhversion.Newest)
 	if got := w.refused(t, line("after", "G:'default,a@b'")); got != "Invalid group name: a@b" {
 		t.Errorf("got %q", got)
 	}

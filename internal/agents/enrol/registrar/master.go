@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -47,7 +47,7 @@ type MasterConfig struct {
 	Home          confine.Dir               // the installation directory, which contains etc/shared
 	HostName      string                    // the master's host name; only an agent on this machine may use it as its name
 	Settings      func() enrolment.Settings // rules for replacing existing agents; also returned by "getconfig auth"
-	Release       *release.Current          // the Wazuh release that the node presents itself as
+	Release       *wazuhversion.Current     // the Wazuh release that the node presents itself as
 	InCluster     bool                      // clustering is enabled in the configuration
 	MaxQueued     int                       // maximum number of changes queued for the database; default 10,000
 	Confirmations *Confirmations            // shared with the node's other roles; may be nil

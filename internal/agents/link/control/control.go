@@ -21,7 +21,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -93,9 +93,9 @@ type Config struct {
 	// block or retain text.
 	Answer func(from listener.Peer, text []byte)
 
-	Node    string           // this node's name; "undefined" without a cluster
-	Host    string           // host name
-	Release *release.Current // the manager's release
+	Node    string                // this node's name; "undefined" without a cluster
+	Host    string                // host name
+	Release *wazuhversion.Current // the manager's release
 	// IsWorker reports whether changed rows must be marked for synchronisation to the
 	// master. nil means never.
 	IsWorker func() bool

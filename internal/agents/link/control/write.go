@@ -16,7 +16,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -212,9 +212,9 @@ func orEmpty(text *string) string {
 }
 
 // releaseOf returns the release that an agent reports, or the zero value.
-func releaseOf(r *keepalive.Report) release.Release {
+func releaseOf(r *keepalive.Report) wazuhversion.Release {
 	_, version, _ := strings.Cut(orEmpty(r.Version), " v")
-	own, _ := release.Parse(version)
+	own, _ := wazuhversion.Parse(version)
 	return own
 }
 

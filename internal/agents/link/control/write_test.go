@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/agents/link/keepalive"
 	"testudo/internal/agents/link/traffic"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // An agent that sends a keep-alive every 20 s, as agents do since 4.13, must stay
@@ -44,9 +44,9 @@ func TestKeepalive_Every20Seconds(t *testing.T) {
 }
 
 func TestData_ServicePack(t *testing.T) {
-	for own, want := range map[release.Release]string{release.Baseline: "", release.Newest: "7"} {
+	for own, want := range map[wazuhversion.Release]string{wazuhversion.Baseline: "", wazuhversion.Newest: "7"} {
 		r := keepalive.Parse([]byte("Linux |a |x86_64 [SLES|sles: 15-SP7] - Wazuh v4.7.5\n"))
-		if got := orEmpty(New(Config{Release: release.NewCurrent(own)}).data(1, &r, true).OSMinor); got != want {
+		if got := orEmpty(New(Config{Release: wazuhversion.NewCurrent(own)}).data(1, &r, true).OSMinor); got != want {
 			t.Errorf("%s: os_minor is %q, want %q", own, got, want)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/agents/link/eventqueue"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/rawsock"
 )
@@ -39,7 +39,7 @@ func newUDPServer(l *Listener, conn *handover.UDPConn) *udpServer {
 		l:       l,
 		conn:    conn,
 		done:    make(chan struct{}),
-		waiting: eventqueue.NewQueue(l.c.QueueSize, garbage.Fit(maxWaitingBytes)),
+		waiting: eventqueue.NewQueue(l.c.QueueSize, gctune.Fit(maxWaitingBytes)),
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/dropped"
@@ -63,7 +63,7 @@ type Config struct {
 	Counts   *traffic.Counts
 	Orphaned func() uint64 // counts control messages dropped because their connection had ended
 	Queue    func() traffic.ControlQueue
-	Release  *release.Current // decides which fields the statistics and settings have
+	Release  *wazuhversion.Current // decides which fields the statistics and settings have
 
 	// Settings are returned by the "getconfig" command. They also say how often the
 	// state file is written.

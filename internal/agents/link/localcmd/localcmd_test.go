@@ -22,7 +22,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/recording"
 	"testudo/internal/testkit/shortdir"
@@ -379,7 +379,7 @@ func TestKeyRequests(t *testing.T) {
 
 func TestLaterRelease(t *testing.T) {
 	s := &Server{c: newFixture(t).c}
-	s.c.Release, s.c.Orphaned = release.NewCurrent(release.Newest), func() uint64 { return 0 }
+	s.c.Release, s.c.Orphaned = wazuhversion.NewCurrent(wazuhversion.Newest), func() uint64 { return 0 }
 	s.c.Queue = func() traffic.ControlQueue { return traffic.ControlQueue{Inserted: 5, Replaced: 1, Processed: 3} }
 	got := fmt.Sprintf("%s%s%s", s.statistics(), s.state(time.Second), s.internalOptions())
 	for _, want := range []string{

@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/installation/upkeep"
+	"testudo/internal/installation/selfrepair"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -20,7 +20,7 @@ func (s *Server) runStateFile(ctx context.Context) {
 	if interval <= 0 {
 		return
 	}
-	file := upkeep.StateFile{Dir: s.home, Name: statePath}
+	file := selfrepair.StateFile{Dir: s.home, Name: statePath}
 	forgotten := time.Now()
 	for {
 		if time.Since(forgotten) > forgetInterval {

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -128,7 +128,7 @@ func New(c Config) (*Port, error) {
 		c.StopTimeout = 5 * time.Second
 	}
 	c.Log = logging.OrDiscard(c.Log)
-	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, garbage.Fit(maxWaitingBytes))}
+	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, gctune.Fit(maxWaitingBytes))}
 	p.access.Store(&c)
 	if err := p.listen(); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -37,15 +37,15 @@ var condition = status.Declaration{
 // Refusals logs refused agents, and raises a health condition while the refusals continue.
 // It is safe for concurrent use.
 type Refusals struct {
-	Release *release.Current // the release that the node presents
+	Release *wazuhversion.Current // the release that the node presents
 	Health  *status.Board
 	Log     *slog.Logger
 
 	lines logging.Recurring
 
 	mu   sync.Mutex
-	last time.Time       // time of the latest refusal; zero if the condition isn't raised
-	own  release.Release // the node's release at that time
+	last time.Time            // time of the latest refusal; zero if the condition isn't raised
+	own  wazuhversion.Release // the node's release at that time
 }
 
 // Note records that an agent was refused for its version, such as "v4.14.7".
@@ -64,12 +64,12 @@ func (r *Refusals) Note(name, version string) {
 // itself: a client can claim any version, and raising the node's release can't be undone.
 func remedy(version string) string {
 	const allow = "Set <agents><allow_higher_versions> to yes in <remote> and <auth> of " + config.ConfPath + ", and restart the node."
-	r, err := release.Parse(strings.TrimPrefix(version, "v"))
+	r, err := wazuhversion.Parse(strings.TrimPrefix(version, "v"))
 	if err != nil || !r.IsSupported() || r.IsLaterSeries() {
 		return allow
 	}
 	return fmt.Sprintf("%s In a cluster without Wazuh nodes you can instead set 'version: %s' in the master's %s, and restart the master.",
-		allow, release.Newest, layout.Settings)
+		allow, wazuhversion.Newest, layout.Settings)
 }
 
 // Run clears the health condition once no agent has been refused for quietTime, or when the

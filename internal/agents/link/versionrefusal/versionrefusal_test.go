@@ -9,14 +9,14 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/status"
 )
 
 func TestRefusals(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		r := &Refusals{Release: new(release.Current), Health: status.NewBoard(), Log: slog.New(slog.NewTextHandler(&log, nil))}
+		r := &Refusals{Release: new(wazuhversion.Current), Health: status.NewBoard(), Log: slog.New(slog.NewTextHandler(&log, nil))}
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
 		go func() { _ = r.Run(ctx) }()
@@ -42,7 +42,7 @@ func TestRefusals(t *testing.T) {
 		time.Sleep(checkInterval)
 		expect("after the quiet time", 0)
 		r.Note("web-01", "v4.14.7")
-		r.Release.Set(release.Newest)
+		r.Release.Set(wazuhversion.Newest)
 		expect("after the node's release has risen", 0)
 	})
 }
@@ -57,7 +57,7 @@ func TestRemedy_SuggestsOnlyTestedVersions(t *testing.T) {
 
 func TestRemedy_RepeatsNoClaimedVersion(t *testing.T) {
 	for _, version := range []string{"v4.8.0", "v4.9.99999", "v4.14.9"} {
-		if got := remedy(version); !strings.Contains(got, "'version: "+release.Newest.String()+"'") {
+		if got := remedy(version); !strings.Contains(got, "'version: "+wazuhversion.Newest.String()+"'") {
 			t.Errorf("%s: %s", version, got)
 		}
 	}

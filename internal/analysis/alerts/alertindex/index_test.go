@@ -18,8 +18,8 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/blockgzip"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 )
 
@@ -52,7 +52,7 @@ var today = dayfile.ID{Day: dayfile.DayOf(time.Now())}
 
 func newFixture(t *testing.T) *fixture {
 	home := t.TempDir()
-	return &fixture{t, Dir{Home: home}, Indexer{Home: home, Pacer: &pace.Pacer{}, Log: slog.New(slog.DiscardHandler)}}
+	return &fixture{t, Dir{Home: home}, Indexer{Home: home, Pacer: &throttle.Pacer{}, Log: slog.New(slog.DiscardHandler)}}
 }
 
 func (f *fixture) file(id dayfile.ID) string { return f.dir.path(f.dir.Name(id)) }

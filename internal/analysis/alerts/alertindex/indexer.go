@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/pace"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -28,7 +28,7 @@ const followInterval = 2 * time.Second
 // if their indexes are missing.
 type Indexer struct {
 	Home    string
-	Pacer   *pace.Pacer // limits the reading of files; may be nil
+	Pacer   *throttle.Pacer // limits the reading of files; may be nil
 	Log     *slog.Logger
 	Health  *status.Board    // may be nil
 	Metrics *status.Registry // may be nil
@@ -187,7 +187,7 @@ func (x *Indexer) look(ctx context.Context, s *fileState, now stamp, r *Reader) 
 	if errors.Is(s.err, errPaused) {
 		wakeup.Notify(x.noted)
 	}
-	if ctx.Err() != nil || errors.Is(s.err, errPaused) || errors.Is(s.err, reserve.ErrReached) { // the node reports its full disk
+	if ctx.Err() != nil || errors.Is(s.err, errPaused) || errors.Is(s.err, diskreserve.ErrReached) { // the node reports its full disk
 		s.seen, s.err = stamp{}, nil
 		return
 	}
@@ -225,8 +225,8 @@ func (x *Indexer) index(ctx context.Context, s *fileState, isGrowing bool, r *Re
 	}
 
 	x.report.setLag(s.fileKey, f.Rest(isGrowing).Left())
-	if !reserve.Of(f.data).AllowsUpkeep() {
-		return name, reserve.ErrReached
+	if !diskreserve.Of(f.data).AllowsUpkeep() {
+		return name, diskreserve.ErrReached
 	}
 	out, err := f.openIndex()
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/owned"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 )
 
 // This file completes the index of one file. It reads only the blocks that Notes or a Packing lack.
@@ -54,7 +54,7 @@ type writer struct {
 	file      *File
 	out       *os.File
 	isGrowing bool
-	pacer     *pace.Pacer
+	pacer     *throttle.Pacer
 	reader    *Reader
 	progress  func(left int64) // gets the bytes of text that still lack an index
 
@@ -71,8 +71,8 @@ type block struct {
 }
 
 func (w *writer) append(e *Extent, body []byte) error {
-	if !reserve.Of(w.out).AllowsUpkeep() {
-		return reserve.ErrReached
+	if !diskreserve.Of(w.out).AllowsUpkeep() {
+		return diskreserve.ErrReached
 	}
 	w.record = appendRecord(w.record[:0], e, body)
 	if _, err := w.out.Write(w.record); err != nil {
@@ -151,9 +151,9 @@ func (w *writer) writeUnnoted(ctx context.Context, notes *Notes) error {
 
 // runPipeline reads blocks, builds their records in parallel, and appends these in order.
 func (w *writer) runPipeline(ctx context.Context, read, build func(*block) error) error {
-	building := pace.Stage[block]{Do: build, IsParallel: true}
-	appending := pace.Stage[block]{Do: w.appendBlock}
-	return pace.Pipeline(ctx, w.pacer, read, building, appending)
+	building := throttle.Stage[block]{Do: build, IsParallel: true}
+	appending := throttle.Stage[block]{Do: w.appendBlock}
+	return throttle.Pipeline(ctx, w.pacer, read, building, appending)
 }
 
 func (b *block) read(stream *Stream) (err error) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/event"
 	"testudo/internal/testkit/long"
 )
@@ -174,7 +174,7 @@ func TestWorkers_Concurrent(t *testing.T) {
 	if alerts, all := workers*events*2/3, workers*events; found["true"] != alerts || found["false"] != all {
 		t.Errorf("%d alerts and %d archived events, want %d and %d", found["true"], found["false"], alerts, all)
 	}
-	if got, want := out.Journal().Stats(), (journal.Stats{Alerts: workers * events * 2 / 3, Archives: workers * events}); got != want {
+	if got, want := out.Journal().Stats(), (alertwriter.Stats{Alerts: workers * events * 2 / 3, Archives: workers * events}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/lifecycle"
@@ -23,7 +23,7 @@ import (
 // ossec.conf and internal_options.conf.
 type Options struct {
 	Alert      alert.Options
-	Journal    journal.Options // its field Use is ignored: Open derives it from the settings below
+	Journal    alertwriter.Options // its field Use is ignored: Open derives it from the settings below
 	Statistics statistics.Options
 
 	AlertsLog, AlertsJSON     bool // alerts_log, jsonout_output
@@ -44,10 +44,10 @@ type Labels interface {
 // Output writes events. It is safe for concurrent use.
 type Output struct {
 	o          Options
-	use        journal.Files
+	use        alertwriter.Files
 	rules      statistics.Rules
 	renderer   *alert.Renderer
-	journal    *journal.Journal
+	journal    *alertwriter.Journal
 	statistics *statistics.Statistics
 	excessive  *event.Rule
 	opened     time.Time
@@ -73,17 +73,17 @@ func Open(o Options, rules statistics.Rules) (*Output, error) {
 		return nil, err
 	}
 	o.Journal.Use = out.use
-	if out.journal, err = journal.Open(o.Journal, now); err != nil {
+	if out.journal, err = alertwriter.Open(o.Journal, now); err != nil {
 		return nil, fmt.Errorf("open log files: %w", err)
 	}
 	return out, nil
 }
 
 // files returns the files that receive records.
-func (o *Options) files() (use journal.Files) {
-	for file, on := range map[journal.Files]bool{
-		journal.AlertsLog: o.AlertsLog || o.Alert.Custom != "", journal.AlertsJSON: o.AlertsJSON,
-		journal.ArchivesLog: o.ArchivesLog, journal.ArchivesJSON: o.ArchivesJSON, journal.FirewallLog: o.Firewall,
+func (o *Options) files() (use alertwriter.Files) {
+	for file, on := range map[alertwriter.Files]bool{
+		alertwriter.AlertsLog: o.AlertsLog || o.Alert.Custom != "", alertwriter.AlertsJSON: o.AlertsJSON,
+		alertwriter.ArchivesLog: o.ArchivesLog, alertwriter.ArchivesJSON: o.ArchivesJSON, alertwriter.FirewallLog: o.Firewall,
 	} {
 		if on {
 			use |= file
@@ -155,7 +155,7 @@ func (o *Output) lastArrival() time.Time {
 
 // Journal returns the journal, which has the record counters and the position of the
 // last alert.
-func (o *Output) Journal() *journal.Journal { return o.journal }
+func (o *Output) Journal() *alertwriter.Journal { return o.journal }
 
 // Renderer returns the renderer used for events.
 func (o *Output) Renderer() *alert.Renderer { return o.renderer }

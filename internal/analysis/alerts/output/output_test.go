@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/event"
 	"testudo/internal/testkit/recording"
@@ -47,7 +47,7 @@ func (l sameLabels) Labels(string, time.Time) *alert.Labels { return l.labels }
 func options(home string) Options {
 	return Options{
 		Alert:      alert.Options{Manager: "vm", LogLevel: 3, MailLevel: 12, Zone: time.UTC},
-		Journal:    journal.Options{Dir: filepath.Join(home, "logs"), Zone: time.UTC},
+		Journal:    alertwriter.Options{Dir: filepath.Join(home, "logs"), Zone: time.UTC},
 		Statistics: statistics.Options{Dir: filepath.Join(home, "stats"), Zone: time.UTC},
 		AlertsLog:  true, AlertsJSON: true, ArchivesLog: true, ArchivesJSON: true, Firewall: true, StatsLevel: 4,
 	}

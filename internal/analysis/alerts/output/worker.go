@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/journal"
+	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/spool"
 )
@@ -27,7 +27,7 @@ type Worker struct {
 	IsHeld bool
 
 	out     *Output
-	batch   journal.Batch
+	batch   alertwriter.Batch
 	outline alert.Outline
 	first   time.Time    // arrival of the first event since the last Flush
 	seen    time.Time    // arrival of the last event
@@ -55,24 +55,24 @@ func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 		o.statistics.CountDropped()
 		return
 	}
-	if o.use&journal.FirewallLog != 0 && e.IsFirewall() && e.HasFirewallFields() {
+	if o.use&alertwriter.FirewallLog != 0 && e.IsFirewall() && e.HasFirewallFields() {
 		w.batch.Text = o.renderer.AppendFirewall(w.batch.Text, e)
-		w.batch.End(journal.FirewallLog, -1)
+		w.batch.End(alertwriter.FirewallLog, -1)
 	}
 	isAlert := o.renderer.IsAlert(v.Rule)
 	var labels *alert.Labels
-	if isAlert || o.use&journal.ArchivesJSON != 0 {
+	if isAlert || o.use&alertwriter.ArchivesJSON != 0 {
 		labels = w.labels(e)
 	}
 	if excess := o.statistics.Count(e); excess != "" {
 		w.alertExcess(e, excess, labels)
 	}
-	archives := o.use & (journal.ArchivesLog | journal.ArchivesJSON)
+	archives := o.use & (alertwriter.ArchivesLog | alertwriter.ArchivesJSON)
 	if archives != 0 && isKeepalive(e.Location) {
 		archives = 0
 	}
 	if isAlert {
-		archives &^= w.alert(e, v, labels, archives&journal.ArchivesJSON)
+		archives &^= w.alert(e, v, labels, archives&alertwriter.ArchivesJSON)
 	}
 	w.archive(e, v, labels, archives)
 	isDue := w.batch.Len() >= maxBatch || w.seen.Sub(w.first) >= maxAge
@@ -124,27 +124,27 @@ func (w *Worker) Add(e *event.Event, v *event.Verdict) bool {
 // alert writes an alert. The parameter "also" names archive files that need the same
 // event. To avoid rendering the event twice, alert writes its JSON to those files too,
 // unless the archived form would differ. It returns the archive files that it wrote to.
-func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also journal.Files) journal.Files {
+func (w *Worker) alert(e *event.Event, v *event.Verdict, labels *alert.Labels, also alertwriter.Files) alertwriter.Files {
 	o := w.out
 	if w.batch.OldestAlert.IsZero() {
 		w.batch.OldestAlert = e.Received
 	}
-	if o.use&journal.AlertsLog != 0 {
+	if o.use&alertwriter.AlertsLog != 0 {
 		var gap int
 		w.batch.Text, gap = o.renderer.AppendText(w.batch.Text, e, v, labels)
-		w.batch.End(journal.AlertsLog, gap)
+		w.batch.End(alertwriter.AlertsLog, gap)
 	}
-	if o.use&journal.AlertsJSON == 0 {
+	if o.use&alertwriter.AlertsJSON == 0 {
 		return 0
 	}
 	if v.Rule.NoFullLog {
 		also = 0
 	}
-	w.addJSON(e, v, labels, alert.Alert, journal.AlertsJSON|also)
+	w.addJSON(e, v, labels, alert.Alert, alertwriter.AlertsJSON|also)
 	return also
 }
 
-func (w *Worker) addJSON(e *event.Event, v *event.Verdict, labels *alert.Labels, form alert.Form, files journal.Files) {
+func (w *Worker) addJSON(e *event.Event, v *event.Verdict, labels *alert.Labels, form alert.Form, files alertwriter.Files) {
 	var gap int
 	w.batch.Text, gap = w.out.renderer.AppendOutlined(w.batch.Text, e, v, labels, form, &w.outline)
 	w.batch.Text = append(w.batch.Text, '\n')
@@ -154,14 +154,14 @@ func (w *Worker) addJSON(e *event.Event, v *event.Verdict, labels *alert.Labels,
 // Cut discards the partial record left by a Write that panicked.
 func (w *Worker) Cut() { w.batch.Cut() }
 
-func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels, files journal.Files) {
+func (w *Worker) archive(e *event.Event, v *event.Verdict, labels *alert.Labels, files alertwriter.Files) {
 	r := w.out.renderer
-	if files&journal.ArchivesLog != 0 {
+	if files&alertwriter.ArchivesLog != 0 {
 		w.batch.Text = r.AppendArchive(w.batch.Text, e)
-		w.batch.End(journal.ArchivesLog, -1)
+		w.batch.End(alertwriter.ArchivesLog, -1)
 	}
-	if files&journal.ArchivesJSON != 0 {
-		w.addJSON(e, v, labels, alert.Archive, journal.ArchivesJSON)
+	if files&alertwriter.ArchivesJSON != 0 {
+		w.addJSON(e, v, labels, alert.Archive, alertwriter.ArchivesJSON)
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 )
 
 // session is the state of one client's logtest session.
@@ -56,7 +56,7 @@ func (s *sessions) find(token string) *session {
 
 // sessionsBytes bounds the estimated memory of the earlier sessions. Each has an engine, and keeps
 // the ruleset with which it began.
-func sessionsBytes() int { return 3 * garbage.Fit(64<<20) }
+func sessionsBytes() int { return 3 * gctune.Fit(64<<20) }
 
 // nodeBytes estimates an engine's memory for each node of the rule tree, and for each Sigma rule.
 const nodeBytes = 192

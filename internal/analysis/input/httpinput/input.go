@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/admit"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/status"
 )
 
@@ -60,7 +60,7 @@ type Input struct {
 func New(cfg Config) *Input {
 	return &Input{
 		cfg:       cfg,
-		maxMemory: max(garbage.Fit[int64](4*maxBody), 2*maxBody),
+		maxMemory: max(gctune.Fit[int64](4*maxBody), 2*maxBody),
 		tally:     tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
 	}
 }

@@ -23,7 +23,7 @@ import (
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/objectstore"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/storetest"
 )
@@ -96,7 +96,7 @@ func TestUploader_KeepsTheBlocksOfTheIndex(t *testing.T) {
 	var want []byte
 	for _, records := range []int{1, 9000, 300, 16_000} {
 		want = append(want, s.write(today, records, 100)...)
-		_, err := (&alertindex.Indexer{Home: s.dir.Home, Pacer: new(pace.Pacer)}).Round(t.Context())
+		_, err := (&alertindex.Indexer{Home: s.dir.Home, Pacer: new(throttle.Pacer)}).Round(t.Context())
 		check.Must(t, err)
 		s.flush()
 	}

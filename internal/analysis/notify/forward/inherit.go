@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/statefile"
+	"testudo/internal/platform/terminal"
 )
 
 // orphan is a file in layout.NotifyPositions that belongs to no destination, because the
@@ -70,7 +70,7 @@ func (old *orphan) report(o Options) {
 		message = "A destination isn't in use; its waiting alerts are kept unsent until the mistakes in the settings are mended."
 	}
 	if size > 0 {
-		log.Warn(message, "backlog", screen.Size(size), "from", path.Join(old.source.dir(), old.File), "offset", old.Offset)
+		log.Warn(message, "backlog", terminal.Size(size), "from", path.Join(old.source.dir(), old.File), "offset", old.Offset)
 	} else if !o.HasUnusable {
 		log.Info("A destination is no longer in use; no alerts were waiting for it.")
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // This file reports the alerts that a destination has missed, and how to send them again.
@@ -159,10 +159,10 @@ func (f *Forwarder) warnOfLosses() {
 func (f *Forwarder) describeLoss(l *loss) string {
 	var parts []string
 	if alerts := l.Alerts + l.Undated; alerts > 0 {
-		parts = append(parts, screen.Plural(alerts, "alert"))
+		parts = append(parts, terminal.Plural(alerts, "alert"))
 	}
 	if l.Unreadable > 0 {
-		parts = append(parts, screen.Plural(l.Unreadable, "unreadable part")+" of "+f.d.Source.dir())
+		parts = append(parts, terminal.Plural(l.Unreadable, "unreadable part")+" of "+f.d.Source.dir())
 	}
 	text := strings.Join(parts, " and ") + " didn't reach " + f.d.Name
 	if l.IsPartlyResent {
@@ -201,7 +201,7 @@ func (f *Forwarder) resendCommand(s span) string {
 func (f *Forwarder) nameInCommand() string {
 	words := strings.Fields(f.d.Name)
 	for i, word := range words {
-		words[i] = screen.EscapeArg(word)
+		words[i] = terminal.EscapeArg(word)
 	}
 	return strings.Join(words, " ")
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // How long a Mirror gets to close when the node stops, and when another one takes its place.
@@ -122,7 +122,7 @@ func (all forwarders) closeMirrors(how Ending) {
 		closing.Go(func() {
 			if err := f.d.Mirror.Close(ctx, how); err != nil {
 				f.log.Error("The node stops before its bucket has all alerts; keep its disk, and start it again to upload them.",
-					"backlog", screen.Size(f.d.Mirror.Waiting().Bytes), "error", err)
+					"backlog", terminal.Size(f.d.Mirror.Waiting().Bytes), "error", err)
 			}
 		})
 	}
@@ -132,7 +132,7 @@ func (all forwarders) closeMirrors(how Ending) {
 // warnOfRemoval logs the backlog of a Mirror that has no successor.
 func (f *Forwarder) warnOfRemoval() {
 	if w, _ := f.d.Mirror.Inspect(); w.Bytes > 0 { // its conditions have named unreadable files
-		f.log.Warn(removedMessage, "backlog", screen.Size(w.Bytes))
+		f.log.Warn(removedMessage, "backlog", terminal.Size(w.Bytes))
 	}
 }
 
@@ -147,7 +147,7 @@ func (p *Pool) Hurry(until time.Time) (lacking string) {
 		lacking = "its last alerts"
 		s := f.report()
 		if s.BacklogBytes > 0 {
-			lacking = screen.Size(s.BacklogBytes) + " of alerts"
+			lacking = terminal.Size(s.BacklogBytes) + " of alerts"
 		}
 		if s.Error != "" {
 			lacking += " (" + s.Error + ")"

@@ -15,7 +15,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
-	"testudo/internal/installation/reserve"
+	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/openfile"
 )
 
@@ -176,7 +176,7 @@ func (r *reader) releaseDeleted() {
 	if r.file == nil || openfile.HasName(r.file, r.file.Name()) {
 		return
 	}
-	if space := reserve.Of(r.file); space.Room() < 2*space.Floor() {
+	if space := diskreserve.Of(r.file); space.Room() < 2*space.Floor() {
 		r.close()
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // This file keeps a crash from repeating a delivery. Nobody can know whether the delivery that
@@ -52,6 +52,6 @@ func (f *Forwarder) skipUnderWay() {
 		f.state.UnderWay = underWay{}
 		f.lose(&f.status.Failed, loss{Undated: u.Alerts}, "The node crashed during a delivery; it isn't repeated, because it may have arrived.",
 			fmt.Sprintf("a crash during the delivery of %s from %s on, which may have arrived",
-				screen.Plural(u.Alerts, "alert"), time.Unix(u.Since, 0).Format(time.DateTime)))
+				terminal.Plural(u.Alerts, "alert"), time.Unix(u.Since, 0).Format(time.DateTime)))
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"time"
 
-	"testudo/internal/platform/screen"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/terminal"
 )
 
 // Status describes one destination. The counters are reset when the node starts.
@@ -158,7 +158,7 @@ func (f *Forwarder) warnIfFailing() {
 	detail := fmt.Sprintf("Can't deliver alerts to %s: %s.", s.Name, failure)
 	if s.Behind > 0 {
 		detail += fmt.Sprintf(" The oldest alert has waited for %s, and the backlog is %s.",
-			time.Duration(s.Behind)*time.Second, screen.Size(f.backlog(at)))
+			time.Duration(s.Behind)*time.Second, terminal.Size(f.backlog(at)))
 	} else if f.d.expires() {
 		detail = fmt.Sprintf("The last attempt to deliver alerts to %s, at %s, failed: %s. No alert waits. "+
 			"This warning ends with the next delivery, or a successful 'testudo alerts test %s' on that node.",

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -64,7 +64,7 @@ func (f *Forwarder) warnIfBehind(s *Status, log *logging.Recurring) {
 	}
 	log.Fail(f.log, slog.LevelWarn, "A destination of alerts is far behind, although no attempt fails. "+remedy, slog.Duration("age", age))
 	f.o.Health.Raise(condition, fmt.Sprintf("Alerts reach %s late: no attempt fails, but the oldest alert has waited for %s, and the backlog is %s.",
-		s.Name, age, screen.Size(f.report().BacklogBytes)), remedy)
+		s.Name, age, terminal.Size(f.report().BacklogBytes)), remedy)
 }
 
 // warnOfFallbacks names the most frequent of the fields that have recently caused a fallback.

@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 )
 
@@ -22,7 +22,7 @@ type Options struct {
 	Home  confine.Dir
 	Debug func() bool // reports whether programs should get the argument "debug"
 
-	Release *release.Current // decides the programs' arguments; nil means 4.7.5
+	Release *wazuhversion.Current // decides the programs' arguments; nil means 4.7.5
 
 	Node, PageURL string // for links to alerts; without PageURL there are none
 }

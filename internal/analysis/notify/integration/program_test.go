@@ -15,7 +15,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -135,7 +135,7 @@ func TestProgram_GetsLimitsInLaterReleases(t *testing.T) {
 	for debug, want := range map[bool]string{true: "debug|o|30|3", false: "|o|30|3|> /dev/null 2>&1"} {
 		i := integration{
 			Integration: &config.Integration{Timeout: 30 * time.Second, Retries: 3},
-			o:           Options{Debug: func() bool { return debug }, Release: release.NewCurrent(release.Newest)},
+			o:           Options{Debug: func() bool { return debug }, Release: wazuhversion.NewCurrent(wazuhversion.Newest)},
 		}
 		if got := strings.Join(i.lastArguments("o"), "|"); got != want {
 			t.Errorf("got %s, want %s", got, want)

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 const (
@@ -19,7 +19,7 @@ const (
 type formatter struct {
 	c       *config.SyslogOutput
 	host    string
-	version *release.Current
+	version *wazuhversion.Current
 }
 
 // message returns the message for a, without control characters and within the section's

@@ -13,12 +13,12 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Destination returns the destination for a <syslog_output> section. host is the name of
 // this machine, and version the release that CEF messages show.
-func Destination(c *config.SyslogOutput, host string, version *release.Current) (forward.Destination, error) {
+func Destination(c *config.SyslogOutput, host string, version *wazuhversion.Current) (forward.Destination, error) {
 	address := net.JoinHostPort(c.Server, strconv.Itoa(c.Port))
 	filter, err := forward.NewFilter(c.AlertFilter)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/analysis/rules/geoip"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/openfile"
 )
 
@@ -50,7 +50,7 @@ const maxGeoIPBytes = 256 << 20
 
 // geoIPQuota gives the databases a quarter of a limited heap.
 func geoIPQuota() *quota {
-	total := 4 * garbage.Fit[int64](maxGeoIPBytes)
+	total := 4 * gctune.Fit[int64](maxGeoIPBytes)
 	return &quota{
 		kind:    "GeoIP databases",
 		advice:  "Use smaller ones, or raise the node's memory limit.",

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/rules/list"
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 )
 
 // maxXMLBytes limits the size of all decoder and rule files together.
@@ -27,7 +27,7 @@ func xmlQuota() *quota {
 
 // listQuota gives the lists an eighth of a limited heap, because a reload holds them several times.
 func listQuota() *quota {
-	total := 2 * garbage.Fit[int64](math.MaxInt64)
+	total := 2 * gctune.Fit[int64](math.MaxInt64)
 	return &quota{
 		kind:    "lists",
 		advice:  "Shorten them, or raise the node's memory limit.",

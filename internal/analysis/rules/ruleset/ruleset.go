@@ -18,7 +18,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
 	homes "testudo/internal/installation/home"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Settings selects the files of a ruleset. It holds the <ruleset> block of ossec.conf
@@ -37,7 +37,7 @@ type Settings struct {
 	DefaultTimeframe int // seconds; 0 means 360
 	DecoderOrderSize int // maximum number of fields per decoder; 0 means 256
 
-	Release *release.Current // decides the Dialect; nil means 4.7.5
+	Release *wazuhversion.Current // decides the Dialect; nil means 4.7.5
 }
 
 // Dir is a directory of decoder or rule files. Subdirectories are searched only for Sigma files.

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // newHome writes files to a temporary installation directory and returns its path.
@@ -93,8 +93,8 @@ func TestLoad(t *testing.T) {
 func TestLoad_LineBreaksInGroups(t *testing.T) {
 	home := newHome(t, map[string]string{"ruleset/decoders/a.xml": decoders,
 		"ruleset/rules/a.xml": "<group name=\"g,\"><rule id=\"1\" level=\"1\"><description>d</description><group>a,\nb,</group></rule></group>"})
-	for of, want := range map[release.Release]string{release.Baseline: "g,a,\nb,", release.Newest: "g,a,b,"} {
-		r, problems, err := Load(home, Settings{Release: release.NewCurrent(of)})
+	for of, want := range map[wazuhversion.Release]string{wazuhversion.Baseline: "g,a,\nb,", wazuhversion.Newest: "g,a,b,"} {
+		r, problems, err := Load(home, Settings{Release: wazuhversion.NewCurrent(of)})
 		if err != nil {
 			t.Fatal(err, problems)
 		}
@@ -105,18 +105,18 @@ func TestLoad_LineBreaksInGroups(t *testing.T) {
 }
 
 func TestStamp_FollowsTheDialect(t *testing.T) {
-	home, current := t.TempDir(), release.NewCurrent(release.Baseline)
+	home, current := t.TempDir(), wazuhversion.NewCurrent(wazuhversion.Baseline)
 	before := NewStamp(home, Settings{Release: current})
-	current.Set(release.Release{Major: 4, Minor: 9})
+	current.Set(wazuhversion.Release{Major: 4, Minor: 9})
 	if !NewStamp(home, Settings{Release: current}).Equal(before) {
 		t.Error("a release with the same dialect changes the stamp")
 	}
-	current.Set(release.Newest)
+	current.Set(wazuhversion.Newest)
 	after := NewStamp(home, Settings{Release: current})
 	if after.Equal(before) {
 		t.Error("another dialect doesn't change the stamp")
 	}
-	if !after.Equal(NewStamp(home, Settings{Release: release.NewCurrent(release.Newest)})) {
+	if !after.Equal(NewStamp(home, Settings{Release: wazuhversion.NewCurrent(wazuhversion.Newest)})) {
 		t.Error("reading the configuration again changes the stamp")
 	}
 }

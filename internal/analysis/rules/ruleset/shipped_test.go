@@ -14,7 +14,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
@@ -79,7 +79,7 @@ func runCases(t *testing.T, rules *ruleset.Ruleset, files []string) []ruletest.R
 func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 	w, rules := shipped(t)
 	results := runCases(t, rules, w.Tests)
-	w.Source.Dialect = ruleset.Settings{Release: release.NewCurrent(release.Newest)}.Dialect()
+	w.Source.Dialect = ruleset.Settings{Release: wazuhversion.NewCurrent(wazuhversion.Newest)}.Dialect()
 	later, problems, err := w.Source.Compile()
 	if err != nil || len(problems) > 0 {
 		t.Fatal(problems, err)

@@ -28,7 +28,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -36,7 +36,7 @@ import (
 )
 
 // Errors for a caller who isn't authenticated. Every other error of a Service is a
-// *fault.Error, or the *Refusal of a sign-on.
+// *errcode.Error, or the *Refusal of a sign-on.
 var (
 	ErrCredentials = errors.New("invalid credentials")
 	ErrToken       = errors.New("invalid token")
@@ -194,28 +194,28 @@ func (s *Service) currentAuthority() (authority, error) {
 	if a := s.remote.Load(); a != nil {
 		return *a, nil
 	}
-	return nil, fault.New(fault.NotConnected, nil)
+	return nil, errcode.New(errcode.NotConnected, nil)
 }
 
 // answerTime bounds each wait for the authority.
 const answerTime = 10 * time.Second
 
 func withAnswerTime(ctx context.Context) (context.Context, context.CancelFunc) {
-	return context.WithTimeoutCause(ctx, answerTime, fault.New(fault.APITimeout, nil))
+	return context.WithTimeoutCause(ctx, answerTime, errcode.New(errcode.APITimeout, nil))
 }
 
 // publicError converts err into one of the errors that a Service returns.
 func publicError(err error) error {
-	var f *fault.Error
+	var f *errcode.Error
 	switch {
 	case err == nil, errors.Is(err, ErrCredentials), errors.Is(err, ErrToken):
 		return err
 	case errors.As(err, &f):
 		return f
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		return fault.Wrap(fault.APITimeout, nil, err)
+		return errcode.Wrap(errcode.APITimeout, nil, err)
 	}
-	return fault.Wrap(fault.Unspecified, nil, err)
+	return errcode.Wrap(errcode.Unspecified, nil, err)
 }
 
 // The maximum numbers of running and of waiting callers in a gate.
@@ -240,7 +240,7 @@ func newGate() *gate {
 func (g *gate) enter(ctx context.Context, client netip.Addr) (leave func(), err error) {
 	uncount, err := g.open.Take(client, 0, func(own, total admit.Usage) error {
 		if total.Requests >= gateWaiting || total.Requests >= gateWaiting/2 && own.Requests >= gateSlots {
-			return fault.New(fault.Busy, "too many callers are waiting to be authenticated")
+			return errcode.New(errcode.Busy, "too many callers are waiting to be authenticated")
 		}
 		return nil
 	})

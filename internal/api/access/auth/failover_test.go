@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -101,7 +101,7 @@ func TestSetUsers_FormerMasterWithoutAMaster(t *testing.T) {
 		w.accepts(w.master, token)
 		w.master.SetUsers(nil, nil)
 		_, err := w.master.CheckToken(w.t.Context(), token, office)
-		wantCode(t, "a token with a recent verdict", err, fault.NotConnected)
+		wantCode(t, "a token with a recent verdict", err, errcode.NotConnected)
 		if who, ok := w.master.LastKnown(token, office); !ok || who.User != "alice" {
 			t.Error("the page can't show the node's state to a user who was logged in")
 		}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -59,7 +59,7 @@ func onMaster[Args, Answer any](s *Service, module, name string, serve func(cont
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args Args) (result.Result, error) {
 		m := s.master()
 		if m == nil {
-			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
+			return nil, errcode.New(errcode.Unspecified, "only the master has the API's users")
 		}
 		answer, err := serve(ctx, m, c, args)
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -67,7 +67,7 @@ func TestFunctions_RevokingAllNeedsThePermission(t *testing.T) {
 		token := w.login(w.master, "alice")
 		r := request(moduleSecurity, "wrapper_revoke_tokens", "alice")
 		r.Permissions = rbac.Permissions{}
-		if answer := w.link.Call(w.t.Context(), r); answer.Err == nil || answer.Err.Code != fault.PermissionDenied {
+		if answer := w.link.Call(w.t.Context(), r); answer.Err == nil || answer.Err.Code != errcode.PermissionDenied {
 			w.t.Errorf("got %s", answer.JSON())
 		}
 		r.Broadcasting = true

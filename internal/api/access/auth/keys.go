@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
@@ -141,7 +141,7 @@ func (k *keyFiles) write(name string, text []byte) error {
 }
 
 // report logs a key failure, raises the health condition and returns err wrapped as
-// fault.TokenKey. If err is nil, it logs any recovery and clears the condition.
+// errcode.TokenKey. If err is nil, it logs any recovery and clears the condition.
 func (k *keyFiles) report(err error) error {
 	if err == nil {
 		k.failing.Recovered(k.log, "The key for API tokens is usable again.")
@@ -152,5 +152,5 @@ func (k *keyFiles) report(err error) error {
 	detail := "Can't use the key for API tokens, so nobody can log in: " + err.Error() + "."
 	k.failing.Fail(k.log, slog.LevelError, detail+" "+remedy)
 	k.health.Raise(keyCondition, detail, remedy)
-	return fault.Wrap(fault.TokenKey, nil, err)
+	return errcode.Wrap(errcode.TokenKey, nil, err)
 }

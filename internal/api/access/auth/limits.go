@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const (
@@ -127,9 +127,9 @@ func (l *loginLimits) tryBegin(who login) (attempt, <-chan struct{}, error) {
 	mustWait := l.addresses.running[who.client] >= addressLeft || a.countsForUser && l.users.running[who.user] >= userLeft
 	switch {
 	case addressLeft <= 0:
-		return attempt{}, nil, fault.New(fault.LoginsBlocked, nil)
+		return attempt{}, nil, errcode.New(errcode.LoginsBlocked, nil)
 	case a.countsForUser && userLeft <= 0:
-		return attempt{}, nil, fault.New(fault.LoginsBlocked, "for now, this user can log in only from addresses that it has used before")
+		return attempt{}, nil, errcode.New(errcode.LoginsBlocked, "for now, this user can log in only from addresses that it has used before")
 	case mustWait && l.period > 0:
 		return attempt{}, l.finished, nil
 	}

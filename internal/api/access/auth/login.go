@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -72,7 +72,7 @@ func (s *Service) checkWithinLimits(ctx context.Context, limits *loginLimits, se
 	// Otherwise an attacker could guess without limit by abandoning slow attempts, because
 	// a cached correct password is answered faster than a wrong one.
 	receipt, err := s.askAboutPassword(context.WithoutCancel(ctx), user, password, from)
-	failed := errors.Is(err, ErrCredentials) || fault.Has(err, fault.APITimeout)
+	failed := errors.Is(err, ErrCredentials) || errcode.Has(err, errcode.APITimeout)
 	addressBlocked, userBlocked := limits.finish(try, failed)
 	if addressBlocked {
 		s.cfg.Log.Warn("IP blocked due to exceeded number of logins attempts: " + client.String())
@@ -110,10 +110,10 @@ func loginEntry(user string, from netip.Addr, err error) (audit.Entry, bool) {
 		entry.Status = http.StatusOK
 	case errors.Is(err, ErrCredentials):
 		entry.Status = http.StatusUnauthorized
-	case fault.Has(err, fault.LoginsBlocked):
-		entry.Status, entry.Code = http.StatusForbidden, int(fault.LoginsBlocked)
-	case fault.Has(err, fault.NoRunAs):
-		entry.Status, entry.Code = http.StatusForbidden, int(fault.NoRunAs)
+	case errcode.Has(err, errcode.LoginsBlocked):
+		entry.Status, entry.Code = http.StatusForbidden, int(errcode.LoginsBlocked)
+	case errcode.Has(err, errcode.NoRunAs):
+		entry.Status, entry.Code = http.StatusForbidden, int(errcode.NoRunAs)
 	}
 	return entry, entry.Status != 0
 }
@@ -184,7 +184,7 @@ func checkContext(authContext json.RawMessage) error {
 	}
 	_, err := rbac.ParseContext(authContext)
 	if err == nil && result.HasTypeMarker(authContext) {
-		return fault.New(fault.BodyNotJSON, "a field has a name that the cluster protocol reserves")
+		return errcode.New(errcode.BodyNotJSON, "a field has a name that the cluster protocol reserves")
 	}
 	return err
 }

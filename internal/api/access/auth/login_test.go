@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -148,14 +148,14 @@ func TestNewToken_RunAs(t *testing.T) {
 		for _, c := range []struct {
 			user, context string
 			roles         []int
-			code          fault.Code
+			code          errcode.Code
 		}{
 			{user: "wazuh-wui", context: `{"username": "elastic"}`, roles: []int{administrator}},
 			{user: "wazuh-wui", context: `{"username": "nobody"}`},
 			{user: "alice", context: `{}`, roles: []int{readonly}},
-			{user: "alice", context: `{"username": "elastic"}`, code: fault.NoRunAs},
-			{user: "wazuh-wui", context: `[]`, code: fault.BodyNotJSON},
-			{user: "wazuh-wui", context: `{"a": {"__callable__": {}}}`, code: fault.BodyNotJSON},
+			{user: "alice", context: `{"username": "elastic"}`, code: errcode.NoRunAs},
+			{user: "wazuh-wui", context: `[]`, code: errcode.BodyNotJSON},
+			{user: "wazuh-wui", context: `{"a": {"__callable__": {}}}`, code: errcode.BodyNotJSON},
 		} {
 			for node, s := range w.nodes() {
 				what := fmt.Sprintf("%s with %s on the %s", c.user, c.context, node)
@@ -189,7 +189,7 @@ func TestLimits_BlockAnAddress(t *testing.T) {
 				}
 				passTime(time.Second)
 			}
-			wantCode(w.t, "the right password from "+c.same, w.try(w.worker, "alice", secret, same), fault.LoginsBlocked)
+			wantCode(w.t, "the right password from "+c.same, w.try(w.worker, "alice", secret, same), errcode.LoginsBlocked)
 			check.Must(w.t, w.try(w.worker, "alice", secret, other))
 			if !w.worker.Blocked(same) || w.worker.Blocked(other) {
 				w.t.Errorf("Blocked is wrong for %s or %s", same, other)
@@ -211,7 +211,7 @@ func TestLimits_StrangersCantLockAUserOut(t *testing.T) {
 					w.t.Fatalf("guess %d gives %v", i, err)
 				}
 			}
-			wantCode(w.t, user+" from a new address", w.try(w.worker, user, secret, stranger(100)), fault.LoginsBlocked)
+			wantCode(w.t, user+" from a new address", w.try(w.worker, user, secret, stranger(100)), errcode.LoginsBlocked)
 		}
 
 		passTime(time.Second)
@@ -242,7 +242,7 @@ func TestLimits_ParallelLogins(t *testing.T) {
 			w.link.calls.Store(0)
 			for i := range 100 {
 				callers.Go(func() {
-					if fault.Has(w.try(w.worker, "alice", c.password, c.from(i)), fault.LoginsBlocked) {
+					if errcode.Has(w.try(w.worker, "alice", c.password, c.from(i)), errcode.LoginsBlocked) {
 						blocked.Add(1)
 					}
 				})
@@ -258,8 +258,8 @@ func TestLimits_ParallelLogins(t *testing.T) {
 
 func TestLimits_WhatCounts(t *testing.T) {
 	inWorld(t, func(w *world) {
-		for _, code := range []fault.Code{fault.NotConnected, fault.Busy} {
-			w.link.refusal = fault.New(code, nil)
+		for _, code := range []errcode.Code{errcode.NotConnected, errcode.Busy} {
+			w.link.refusal = errcode.New(code, nil)
 			for range attempts + 1 {
 				wantCode(w.t, "a login that doesn't reach the master", w.try(w.worker, "alice", secret, office), code)
 			}

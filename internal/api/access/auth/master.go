@@ -20,7 +20,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -127,8 +127,8 @@ func (m *master) verify(ctx context.Context, hash, given string) error {
 	switch {
 	case ok:
 		return nil
-	case errors.Is(err, password.ErrBusy): // report a timeout, because that counts as a failed login and fault.Busy doesn't
-		return fault.Wrap(fault.APITimeout, err.Error(), err)
+	case errors.Is(err, password.ErrBusy): // report a timeout, because that counts as a failed login and errcode.Busy doesn't
+		return errcode.Wrap(errcode.APITimeout, err.Error(), err)
 	case errors.Is(err, password.ErrFormat):
 		m.badHash.Fail(m.log, slog.LevelError, "A password hash in "+userdb.File+" is unusable, so its user can't log in; set a new password.")
 	case err != nil:
@@ -219,7 +219,7 @@ func rolesFor(db *userdb.Snapshot, u *userdb.User, authContext json.RawMessage) 
 		return nil, err
 	}
 	if !parsed.Empty() && !u.RunAs {
-		return nil, fault.New(fault.NoRunAs, nil)
+		return nil, errcode.New(errcode.NoRunAs, nil)
 	}
 	return db.RolesFor(u, parsed), nil
 }
@@ -335,4 +335,4 @@ func (m *master) logOutAll(ctx context.Context) error {
 	return err
 }
 
-func errNoUser() error { return fault.New(fault.Unspecified, "the user doesn't exist") }
+func errNoUser() error { return errcode.New(errcode.Unspecified, "the user doesn't exist") }

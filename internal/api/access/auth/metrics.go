@@ -3,7 +3,7 @@ package auth
 import (
 	"errors"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/status"
 )
 
@@ -28,7 +28,7 @@ func resultOf(err error) string {
 		return "ok"
 	case errors.Is(err, ErrCredentials), errors.Is(err, ErrToken), isRefusal && refusal.Reason != ReasonUnavailable:
 		return "refused"
-	case fault.Has(err, fault.LoginsBlocked):
+	case errcode.Has(err, errcode.LoginsBlocked):
 		return "blocked"
 	}
 	return "error"

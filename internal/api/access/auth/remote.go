@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 )
 
@@ -94,7 +94,7 @@ func call[Answer any](ctx context.Context, calls dapi.Caller, module, name strin
 		return decoded, answer.Err
 	}
 	if plain, ok := answer.Result.(*result.Plain); !ok || json.Unmarshal(plain.Body, &decoded) != nil {
-		return decoded, fault.New(fault.Unspecified, "the master's answer to "+name+" has an unknown form")
+		return decoded, errcode.New(errcode.Unspecified, "the master's answer to "+name+" has an unknown form")
 	}
 	return decoded, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"golang.org/x/time/rate"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Maximum numbers of entries in a key's tables of signatures and forgers.
@@ -84,7 +84,7 @@ func (k *signingKey) sign(c claims) (string, error) {
 	}
 	token := signed + "." + tokenEncoding.EncodeToString(signature)
 	if len(token) > maxTokenBytes {
-		return "", fault.New(fault.Unspecified, "the user has too many roles for a token")
+		return "", errcode.New(errcode.Unspecified, "the user has too many roles for a token")
 	}
 	k.remember(digestOf(token), true)
 	return token, nil
@@ -120,7 +120,7 @@ func (k *signingKey) verifyWithinLimits(t parsedToken, client netip.Addr) (good 
 		own = rate.NewLimiter(forgeriesPerClient, forgeriesPerClient*forgeryBurst)
 	}
 	if own.Tokens() < 1 || k.forgeries.Tokens() < 1 {
-		return false, fault.New(fault.Busy, "too many tokens with a wrong signature")
+		return false, errcode.New(errcode.Busy, "too many tokens with a wrong signature")
 	}
 	if good = jwt.SigningMethodES512.Verify(t.signed, t.signature, &k.private.PublicKey) == nil; !good {
 		own.Allow()

@@ -15,7 +15,7 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"golang.org/x/time/rate"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -143,14 +143,14 @@ func TestCheckToken_ForgeriesAreRationed(t *testing.T) {
 				w.t.Fatalf("forgery %d gives %v", forgeries, err)
 			}
 		}
-		wantCode(w.t, "one forgery too many", try(1), fault.Busy)
+		wantCode(w.t, "one forgery too many", try(1), errcode.Busy)
 		w.accepts(w.worker, old)
 
 		key, err := w.master.keys.current()
 		check.Must(w.t, err)
 		key.forgeries = rate.NewLimiter(forgeriesInAll, 1)
 		_ = try(2)
-		wantCode(w.t, "too many from all addresses", try(3), fault.Busy)
+		wantCode(w.t, "too many from all addresses", try(3), errcode.Busy)
 		_, err = w.worker.CheckToken(w.t.Context(), good, stranger(1))
 		check.Must(w.t, err) // a token that the master signed passes even from a rate-limited address
 		if n := len(w.worker.verdicts.good.recent); n != 2 {
@@ -203,7 +203,7 @@ func TestKeyFiles(t *testing.T) {
 
 		check.Must(w.t, w.master.cfg.Home.WriteFile(privateKeyFile, private[:100], 0o640))
 		_, err := w.loginAs(w.worker, "alice", nil)
-		wantCode(w.t, "a login with a damaged key", err, fault.TokenKey)
+		wantCode(w.t, "a login with a damaged key", err, errcode.TokenKey)
 		if raised := w.master.cfg.Health.All(); len(raised) != 1 || !strings.Contains(raised[0].Detail, privateKeyFile) {
 			w.t.Errorf("the conditions are %v", raised)
 		}

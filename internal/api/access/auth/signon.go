@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file holds every node's part of single sign-on: it limits the callers, and passes their
@@ -116,7 +116,7 @@ func (s *Service) SignOnPage(ctx context.Context) string {
 }
 
 // BeginSignOn begins a sign-on, which any node can finish. With askAgain, the provider asks for
-// the person's credentials even if it has a session. The error is a *Refusal, or a *fault.Error
+// the person's credentials even if it has a session. The error is a *Refusal, or a *errcode.Error
 // such as 6000 for an address that sends too much.
 func (s *Service) BeginSignOn(ctx context.Context, askAgain bool, from netip.Addr) (Departure, error) {
 	a, err := s.stepWithinLimits(ctx, dapi.Via{Address: ClientOf(from)}, signOnArgs{Client: from, AskAgain: askAgain})
@@ -138,7 +138,7 @@ func (s *Service) FinishSignOn(ctx context.Context, back Return, from netip.Addr
 // stepWithinLimits has the master take one step of a sign-on, when it is the sender's turn.
 func (s *Service) stepWithinLimits(ctx context.Context, sender dapi.Via, args signOnArgs) (signOnAnswer, error) {
 	if !s.signOns.allow(sender) {
-		return signOnAnswer{}, fault.New(fault.LoginsBlocked, nil)
+		return signOnAnswer{}, errcode.New(errcode.LoginsBlocked, nil)
 	}
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()

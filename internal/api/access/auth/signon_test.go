@@ -17,7 +17,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/oidctest"
 )
@@ -234,9 +234,9 @@ func TestSignOn_Names(t *testing.T) {
 			}
 		}
 		w.update(func(tx *userdb.Tx) error {
-			wantCode(t, "password", tx.SetPassword(u.ID, "x"), fault.UserSignsOn)
-			wantCode(t, "run_as", tx.SetRunAs(u.ID, true), fault.UserSignsOn)
-			wantCode(t, "role", tx.Link(userdb.UserRoles, u.ID, administrator, -1), fault.UserSignsOn)
+			wantCode(t, "password", tx.SetPassword(u.ID, "x"), errcode.UserSignsOn)
+			wantCode(t, "run_as", tx.SetRunAs(u.ID, true), errcode.UserSignsOn)
+			wantCode(t, "role", tx.Link(userdb.UserRoles, u.ID, administrator, -1), errcode.UserSignsOn)
 			return nil
 		})
 	})
@@ -324,13 +324,13 @@ func TestSignOn_Limits(t *testing.T) {
 			w.visit(member)
 		}
 		_, err := w.master.BeginSignOn(ctx, false, office)
-		wantCode(t, "one address", err, fault.LoginsBlocked)
+		wantCode(t, "one address", err, errcode.LoginsBlocked)
 		w.login(w.master, "alice")
 
 		joined := &dapi.Call{Via: dapi.Via{Node: "joined", Address: office}}
 		for n := range workerFactor*stepsPerBurst + 1 {
 			_, err := w.master.serveSignOn(ctx, w.master.master(), joined, signOnArgs{Client: stranger(n)})
-			if fault.Has(err, fault.LoginsBlocked) != (n == workerFactor*stepsPerBurst) {
+			if errcode.Has(err, errcode.LoginsBlocked) != (n == workerFactor*stepsPerBurst) {
 				w.t.Fatalf("step %d of a worker: %v", n, err)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // verdictTime is how long a node caches the master's verdict on a token, counted from when
@@ -203,7 +203,7 @@ func (s *Service) askAboutToken(ctx context.Context, token string, asked time.Ti
 
 func (v *verdicts) parsePermissions(text json.RawMessage) (rbac.Permissions, error) {
 	if len(text) == 0 || text[0] != '{' { // require an object: for empty or null input, rbac.Parse would allow everything
-		return rbac.Permissions{}, fault.New(fault.Unspecified, "the master sent no permissions")
+		return rbac.Permissions{}, errcode.New(errcode.Unspecified, "the master sent no permissions")
 	}
 	id := digestOf(string(text))
 	v.mu.Lock()
@@ -264,7 +264,7 @@ type watcher struct {
 func (w watcher) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	answer := w.calls.Call(ctx, r)
 	isSecurity := r.Function.Module == moduleSecurity || r.Function.Module == moduleCore
-	isDenied := answer.Err != nil && answer.Err.Code == fault.PermissionDenied
+	isDenied := answer.Err != nil && answer.Err.Code == errcode.PermissionDenied
 	if isSecurity && !strings.HasPrefix(r.Function.Name, "get_") && !isDenied {
 		w.verdicts.forgotten.Add(1)
 	}

@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -201,8 +201,8 @@ func TestWorkerWithoutItsMaster(t *testing.T) {
 		passTime(verdictTime)
 
 		_, err := w.worker.CheckToken(w.t.Context(), token, office)
-		wantCode(w.t, "a token", err, fault.NotConnected)
-		wantCode(w.t, "a login", w.try(w.worker, "alice", secret, office), fault.NotConnected)
+		wantCode(w.t, "a token", err, errcode.NotConnected)
+		wantCode(w.t, "a login", w.try(w.worker, "alice", secret, office), errcode.NotConnected)
 		if who, ok := w.worker.LastKnown(token, office); !ok || !who.Stale || who.User != "alice" || who.Address != office {
 			w.t.Errorf("LastKnown gives %+v, %t", who, ok)
 		}
@@ -337,7 +337,7 @@ func TestGate_BoundsWaitingCallers(t *testing.T) {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			_, err := g.enter(ctx, from)
-			return fault.Has(err, fault.Busy)
+			return errcode.Has(err, errcode.Busy)
 		}
 		flood(stranger(0), gateWaiting/2)
 		flood(stranger(1), gateWaiting/2)

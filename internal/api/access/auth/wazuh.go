@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -73,7 +73,7 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string, _
 		}
 		lifecycle.Sleep(ctx, time.Until(time.Unix(second+1, 0)))
 	}
-	return "", fault.New(fault.Unspecified, "the master takes this user's new tokens for revoked; check that this node's clock isn't behind the master's")
+	return "", errcode.New(errcode.Unspecified, "the master takes this user's new tokens for revoked; check that this node's clock isn't behind the master's")
 }
 
 // newToken signs a token that is valid from the second in the receipt. The receipt is empty

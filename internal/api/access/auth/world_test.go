@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
@@ -215,7 +215,7 @@ func (w *world) run(r *dapi.Request) {
 type link struct {
 	functions []dapi.Function
 	calls     atomic.Int64
-	refusal   *fault.Error     // if set, the answer to every request
+	refusal   *errcode.Error   // if set, the answer to every request
 	around    func(run func()) // if set, wraps each function
 }
 
@@ -236,7 +236,7 @@ func (l *link) Call(ctx context.Context, sent *dapi.Request) dapi.Answer {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
-		o = result.Outcome{Err: fault.From(err)}
+		o = result.Outcome{Err: errcode.From(err)}
 	}
 	return dapi.Answer{Outcome: o}
 }
@@ -244,15 +244,15 @@ func (l *link) Call(ctx context.Context, sent *dapi.Request) dapi.Answer {
 func (l *link) run(ctx context.Context, sent *dapi.Request) result.Outcome {
 	r, err := dapi.DecodeRequest(sent.JSON(), 1<<20)
 	if err != nil {
-		return result.Outcome{Err: fault.From(err)}
+		return result.Outcome{Err: errcode.From(err)}
 	}
 	for _, f := range l.functions {
 		if f.Key() == r.Function.Key() {
 			answer, err := f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions, Broadcasting: r.Broadcasting}, r.Args.JSON())
-			return result.Outcome{Result: answer, Err: fault.From(err)}
+			return result.Outcome{Result: answer, Err: errcode.From(err)}
 		}
 	}
-	return result.Outcome{Err: fault.New(fault.Unspecified, "no such function")}
+	return result.Outcome{Err: errcode.New(errcode.Unspecified, "no such function")}
 }
 
 // slowAnswers makes each answer of the master take the given time to arrive.
@@ -260,9 +260,9 @@ func (l *link) slowAnswers(d time.Duration) {
 	l.around = func(run func()) { run(); passTime(d) }
 }
 
-func wantCode(t *testing.T, what string, err error, code fault.Code) {
+func wantCode(t *testing.T, what string, err error, code errcode.Code) {
 	t.Helper()
-	if !fault.Has(err, code) {
+	if !errcode.Has(err, code) {
 		t.Errorf("%s: got %v, want error %d", what, err, code)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"maps"
 	"os"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 )
 
@@ -207,4 +207,4 @@ func removeIfExists(path string) error {
 }
 
 // errDeposed returns the error for any operation while this node isn't the elected master.
-func errDeposed() error { return fault.Wrap(fault.MasterChanged, nil, ledger.ErrDeposed) }
+func errDeposed() error { return errcode.Wrap(errcode.MasterChanged, nil, ledger.ErrDeposed) }

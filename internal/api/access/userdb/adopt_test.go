@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/filelimit"
@@ -55,7 +55,7 @@ func writeText(t *testing.T, s *Store, name, text string) {
 
 func wantDeposed(t *testing.T, err error) {
 	t.Helper()
-	if !errors.Is(err, ledger.ErrDeposed) || !fault.Has(err, fault.MasterChanged) {
+	if !errors.Is(err, ledger.ErrDeposed) || !errcode.Has(err, errcode.MasterChanged) {
 		t.Errorf("got %v, want the error of a change of master", err)
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -99,7 +99,7 @@ func allow(actions, resources string) []byte {
 
 // defaults returns the content of a new database of the given release, in which the default
 // users have the given hashes.
-func defaults(of release.Release, hashes [2]string) *Snapshot {
+func defaults(of wazuhversion.Release, hashes [2]string) *Snapshot {
 	s := newSnapshot()
 	for i, name := range DefaultUsers {
 		s.Users[i+1] = &User{ID: i + 1, Name: name, Hash: hashes[i], RunAs: true, Roles: []int{administrator}}

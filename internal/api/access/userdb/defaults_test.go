@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
@@ -124,9 +124,9 @@ func TestStore_UpgradesOldDatabase(t *testing.T) {
 	}
 }
 
-func storeOf(t *testing.T, r release.Release) *Store {
+func storeOf(t *testing.T, r wazuhversion.Release) *Store {
 	cfg := newStore(t).cfg
-	cfg.Release, cfg.Presented = release.NewCurrent(r), release.NewCurrent(r)
+	cfg.Release, cfg.Presented = wazuhversion.NewCurrent(r), wazuhversion.NewCurrent(r)
 	return openStore(t, cfg)
 }
 
@@ -135,17 +135,17 @@ func allowsUninstall(s *Snapshot) bool {
 }
 
 func TestDefaults_ByRelease(t *testing.T) {
-	for of, want := range map[release.Release]struct {
+	for of, want := range map[wazuhversion.Release]struct {
 		policies  int
 		uninstall bool
-	}{release.Baseline: {37, false}, {Major: 4, Minor: 9}: {35, false}, release.Newest: {35, true}} {
+	}{wazuhversion.Baseline: {37, false}, {Major: 4, Minor: 9}: {35, false}, wazuhversion.Newest: {35, true}} {
 		s := read(t, storeOf(t, of))
 		own := s.Roles[administrator].Policies
 		if len(s.Policies) != want.policies || allowsUninstall(s) != want.uninstall ||
 			own[len(own)-1] != want.policies || s.Policies[want.policies].Name != "events_ingest_resourceless" {
 			t.Errorf("%v: %d policies, uninstall %t, the administrator has %v", of, len(s.Policies), allowsUninstall(s), own)
 		}
-		if got := slices.Contains(s.Roles[2].Policies, 35); got != (of == release.Baseline) {
+		if got := slices.Contains(s.Roles[2].Policies, 35); got != (of == wazuhversion.Baseline) {
 			t.Errorf("%v: readonly has %v", of, s.Roles[2].Policies)
 		}
 	}

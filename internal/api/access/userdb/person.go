@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // A person is a user who logs in by single sign-on. A person has no password and no linked
@@ -117,10 +117,10 @@ func (tx *Tx) SavePerson(a Account, wanted string, roles []int) error {
 	return tx.RevokeUser(u.ID)
 }
 
-// refusePerson returns fault.UserSignsOn if the user is a person.
+// refusePerson returns errcode.UserSignsOn if the user is a person.
 func (tx *Tx) refusePerson(id int) error {
 	if u := tx.Before.Users[id]; u != nil && IsPerson(u.Name) {
-		return fault.New(fault.UserSignsOn, nil)
+		return errcode.New(errcode.UserSignsOn, nil)
 	}
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/openfile"
@@ -69,7 +69,7 @@ func (s *Store) refreshSettings() error {
 		}
 	}
 	if err != nil {
-		return fault.Wrap(fault.SecurityConfig, nil, fmt.Errorf("%s: %w", SettingsFile, err))
+		return errcode.Wrap(errcode.SecurityConfig, nil, fmt.Errorf("%s: %w", SettingsFile, err))
 	}
 	return nil
 }
@@ -89,11 +89,11 @@ func readSmallFile(path string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(file, maxSettingsBytes))
 }
 
-// SetSettings replaces security.yaml durably. It returns fault.SecurityConfig if the
+// SetSettings replaces security.yaml durably. It returns errcode.SecurityConfig if the
 // settings are invalid.
 func (s *Store) SetSettings(ctx context.Context, settings Settings) error {
 	if err := settings.validate(); err != nil {
-		return fault.New(fault.SecurityConfig, err.Error())
+		return errcode.New(errcode.SecurityConfig, err.Error())
 	}
 	return s.locked(ctx, func(ctx context.Context) error {
 		if err := s.makeDir(); err != nil {

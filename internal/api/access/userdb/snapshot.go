@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // FirstID is the id of the first user, role, policy or rule that is created through the
@@ -133,7 +133,7 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 }
 
 // Permissions merges the policies of the given roles, using the RBAC mode from the
-// settings. It skips roles that don't exist. The error is fault.BadResources. It decodes
+// settings. It skips roles that don't exist. The error is errcode.BadResources. It decodes
 // each policy, so callers should cache the result until Version changes.
 func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 	var policies []rbac.Policy
@@ -145,11 +145,11 @@ func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 		}
 		for _, id := range role.Policies {
 			if size += len(s.Policies[id].JSON); size > maxPolicyBytes {
-				return rbac.Permissions{}, fault.New(fault.BadResources, "the policies are too large")
+				return rbac.Permissions{}, errcode.New(errcode.BadResources, "the policies are too large")
 			}
 			var p rbac.Policy
 			if err := json.Unmarshal(s.Policies[id].JSON, &p); err != nil {
-				return rbac.Permissions{}, fault.Wrap(fault.BadResources, nil, err)
+				return rbac.Permissions{}, errcode.Wrap(errcode.BadResources, nil, err)
 			}
 			policies = append(policies, p)
 		}

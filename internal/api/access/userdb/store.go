@@ -12,10 +12,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
@@ -63,12 +63,12 @@ type Config struct {
 	NewPassword func(ctx context.Context, user string) (password, hash string, err error)
 
 	// Release chooses the default policies of a new database. Nil means those of Wazuh 4.7.5.
-	Release *release.Current
+	Release *wazuhversion.Current
 
 	// Presented is the version of a running master. Once that version has agent:uninstall,
 	// Read adds the action to an existing database. If Presented is nil, Read never adds
 	// it.
-	Presented *release.Current
+	Presented *wazuhversion.Current
 
 	// AddsAnalyst adds the role analyst, which Wazuh lacks, to a new or an existing database.
 	AddsAnalyst bool
@@ -121,13 +121,13 @@ func (s *Store) Close() {
 }
 
 // Read returns the current content. It is cheap unless a file has changed, and includes
-// every write that any process has completed. The error is fault.UserDBCorrupt if the
-// database is corrupt, fault.SecurityConfig if security.yaml is unusable, and otherwise
-// fault.SecurityStorage or the error of ctx.
+// every write that any process has completed. The error is errcode.UserDBCorrupt if the
+// database is corrupt, errcode.SecurityConfig if security.yaml is unusable, and otherwise
+// errcode.SecurityStorage or the error of ctx.
 //
 // With a ledger, Read first commits what other programs have written, including the key
 // files. Once this node's term as master has ended, Read and all other methods fail with
-// fault.MasterChanged.
+// errcode.MasterChanged.
 func (s *Store) Read(ctx context.Context) (snapshot *Snapshot, err error) {
 	err = s.locked(ctx, func(ctx context.Context) (err error) {
 		snapshot, err = s.read(ctx)
@@ -165,7 +165,7 @@ func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {
 func (s *Store) Version() uint64 { return s.version.Load() }
 
 // Update calls fn in a transaction, which is durable when Update returns. It returns the
-// content after the change. If fn fails, nothing changes, and a *fault.Error or one of
+// content after the change. If fn fails, nothing changes, and a *errcode.Error or one of
 // this package's errors is returned as it is. Other errors are those of Read. All
 // readers wait for fn, so it must not hash passwords or call the Store.
 func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot, err error) {
@@ -230,7 +230,7 @@ func (s *Store) prepareCommit(ctx context.Context, c *sqlitedb.Conn) (*Snapshot,
 // isRefusal reports whether err rejects a request, rather than being a failure of the
 // database.
 func isRefusal(err error) bool {
-	_, numbered := errors.AsType[*fault.Error](err)
+	_, numbered := errors.AsType[*errcode.Error](err)
 	return numbered || errors.Is(err, ErrNotFound) || errors.Is(err, ErrExists) || errors.Is(err, ErrReserved) || errors.Is(err, ErrNoLink)
 }
 
@@ -247,7 +247,7 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 		return errDeposed()
 	}
 	if s.closed {
-		return fault.Wrap(fault.SecurityStorage, nil, sqlitedb.ErrClosed)
+		return errcode.Wrap(errcode.SecurityStorage, nil, sqlitedb.ErrClosed)
 	}
 	limited, cancel := context.WithTimeoutCause(ctx, lockTimeout, sqlitedb.ErrBusy)
 	defer cancel()
@@ -268,22 +268,22 @@ func (s *Store) locked(ctx context.Context, operation func(context.Context) erro
 }
 
 // failureOf converts an error from the Store's files into the error that API clients see.
-func failureOf(err error) *fault.Error {
+func failureOf(err error) *errcode.Error {
 	switch {
-	case fault.Has(err, fault.SecurityConfig):
-		return fault.From(err)
+	case errcode.Has(err, errcode.SecurityConfig):
+		return errcode.From(err)
 	case sqlitedb.IsBroken(err), errors.Is(err, sqlitedb.ErrSchema):
-		return fault.Wrap(fault.UserDBCorrupt, nil, err)
+		return errcode.Wrap(errcode.UserDBCorrupt, nil, err)
 	}
-	return fault.Wrap(fault.SecurityStorage, atomicfile.Advice(err, nil), err)
+	return errcode.Wrap(errcode.SecurityStorage, atomicfile.Advice(err, nil), err)
 }
 
 // report logs a failure, raises the store's health condition and returns the error to send
 // to the API client.
-func (s *Store) report(err error) *fault.Error {
+func (s *Store) report(err error) *errcode.Error {
 	failure := failureOf(err)
 	remedy := Remedy(failure.Code)
-	if failure.Code == fault.UserDBCorrupt && len(s.committed) > 0 {
+	if failure.Code == errcode.UserDBCorrupt && len(s.committed) > 0 {
 		remedy = "Move " + File + " away; the master then writes it again from the replicated users."
 	}
 	s.failures.Fail(s.cfg.Log, slog.LevelError, "Can't use the API's users; requests to the API fail. "+remedy, slog.Any("error", failure.Err))
@@ -292,11 +292,11 @@ func (s *Store) report(err error) *fault.Error {
 }
 
 // Remedy tells an operator what to do about an error of Store.Read.
-func Remedy(code fault.Code) string {
+func Remedy(code errcode.Code) string {
 	switch code {
-	case fault.SecurityConfig:
+	case errcode.SecurityConfig:
 		return "Correct or delete " + SettingsFile + "."
-	case fault.UserDBCorrupt:
+	case errcode.UserDBCorrupt:
 		return "Restore " + File + " from a backup, or move it away to start again with the default users."
 	default:
 		return "Check that the node's account may write to " + Dir + ", that the disk isn't full, and that no other program locks rbac.db."

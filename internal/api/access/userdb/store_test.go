@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -121,7 +121,7 @@ func TestStore_FullDisk(t *testing.T) {
 	filelimit.Run(t, func(limit filelimit.Limit) {
 		s := newStore(t)
 		limit(4096, func() {
-			if _, err := s.Read(t.Context()); !fault.Has(err, fault.SecurityStorage) {
+			if _, err := s.Read(t.Context()); !errcode.Has(err, errcode.SecurityStorage) {
 				t.Errorf("Read: %v", err)
 			}
 		})
@@ -130,7 +130,7 @@ func TestStore_FullDisk(t *testing.T) {
 		}
 		read(t, s)
 		limit(4096, func() {
-			if _, err := s.Update(t.Context(), addUser("alice")); !fault.Has(err, fault.SecurityStorage) {
+			if _, err := s.Update(t.Context(), addUser("alice")); !errcode.Has(err, errcode.SecurityStorage) {
 				t.Errorf("Update: %v", err)
 			}
 		})
@@ -215,7 +215,7 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 		s = openStore(t, s.cfg)
 		_, readErr := s.Read(t.Context())
 		_, writeErr := s.Update(t.Context(), addUser("alice"))
-		if !fault.Has(readErr, fault.UserDBCorrupt) || !fault.Has(writeErr, fault.UserDBCorrupt) {
+		if !errcode.Has(readErr, errcode.UserDBCorrupt) || !errcode.Has(writeErr, errcode.UserDBCorrupt) {
 			t.Errorf("%s: Read: %v; Update: %v", name, readErr, writeErr)
 		}
 		if all := s.cfg.Health.All(); len(all) != 1 || !strings.Contains(all[0].Detail, "rbac.db") || !strings.Contains(all[0].Remedy, "backup") {
@@ -246,7 +246,7 @@ func TestTx_Limits(t *testing.T) {
 	update(t, s, addUser("alice"))
 	full := func(what string, fn func(*Tx) error) {
 		t.Helper()
-		if _, err := s.Update(t.Context(), fn); !fault.Has(err, fault.SecurityLimit) {
+		if _, err := s.Update(t.Context(), fn); !errcode.Has(err, errcode.SecurityLimit) {
 			t.Errorf("%s: %v", what, err)
 		}
 	}
@@ -290,7 +290,7 @@ func TestSettings(t *testing.T) {
 		got, err := s.Read(t.Context())
 		if problem, invalid := want.(string); !invalid && (err != nil || got.Settings != want) {
 			t.Errorf("%q: got %v, %v", text, got, err)
-		} else if invalid && (!fault.Has(err, fault.SecurityConfig) || !strings.Contains(s.cfg.Health.All()[0].Detail, problem)) {
+		} else if invalid && (!errcode.Has(err, errcode.SecurityConfig) || !strings.Contains(s.cfg.Health.All()[0].Detail, problem)) {
 			t.Errorf("%.40q: got %v, %v", text, err, s.cfg.Health.All())
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -27,7 +27,7 @@ var (
 )
 
 // Tx is the transaction of one [Store.Update]. Each method revokes the tokens that its
-// change affects. Methods that add something fail with fault.SecurityLimit if a limit is
+// change affects. Methods that add something fail with errcode.SecurityLimit if a limit is
 // reached.
 type Tx struct {
 	// Before is the content at the start of the transaction.
@@ -69,7 +69,7 @@ func (tx *Tx) add(k Kind, insert func(id int) error) (int, error) {
 		return 0, err
 	}
 	if count >= maxObjects {
-		return 0, fault.New(fault.SecurityLimit, fmt.Sprintf("%d %s", maxObjects, k))
+		return 0, errcode.New(errcode.SecurityLimit, fmt.Sprintf("%d %s", maxObjects, k))
 	}
 	if err := tx.checkSize(); err != nil {
 		return 0, err
@@ -85,7 +85,7 @@ func (tx *Tx) checkSize() error {
 	const query = "SELECT (page_count - freelist_count) * page_size FROM pragma_page_count, pragma_freelist_count, pragma_page_size"
 	return sqlitedb.Select(tx.c, query, func(row *sqlitedb.Stmt) error {
 		if row.ColumnInt64(0) >= maxFileBytes {
-			return fault.New(fault.SecurityLimit, fmt.Sprintf("%d MiB", maxFileBytes>>20))
+			return errcode.New(errcode.SecurityLimit, fmt.Sprintf("%d MiB", maxFileBytes>>20))
 		}
 		return nil
 	})
@@ -206,7 +206,7 @@ func (tx *Tx) Link(r Relation, owner, member, position int) error {
 	case slices.Contains(members, member):
 		return ErrExists
 	case len(members) >= maxMembers:
-		return fault.New(fault.SecurityLimit, fmt.Sprintf("%d %s for one %s", maxMembers, r.Member, r.Owner.Singular()))
+		return errcode.New(errcode.SecurityLimit, fmt.Sprintf("%d %s for one %s", maxMembers, r.Member, r.Owner.Singular()))
 	}
 	if err := tx.checkSize(); err != nil {
 		return err

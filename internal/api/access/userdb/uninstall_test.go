@@ -3,15 +3,15 @@ package userdb
 import (
 	"testing"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/ledgertest"
 )
 
 func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 	l := new(ledgertest.Ledger)
-	s, _ := elect(t, l, storeOf(t, release.Baseline))
+	s, _ := elect(t, l, storeOf(t, wazuhversion.Baseline))
 	before := update(t, s, addUser("alice"))
-	s.cfg.Presented.Set(release.Newest) // only the presented release rises, not the installed one
+	s.cfg.Presented.Set(wazuhversion.Newest) // only the presented release rises, not the installed one
 	after := read(t, s)
 	if allowsUninstall(before) || !allowsUninstall(after) || len(after.Policies) != len(before.Policies) || after.User("alice") == nil {
 		t.Fatalf("%d policies, the first is %s", len(after.Policies), after.Policies[agentsPolicy].JSON)
@@ -25,12 +25,12 @@ func TestRead_AddsUninstallWhenTheReleaseRises(t *testing.T) {
 }
 
 func TestRead_LeavesAnOwnUninstallPolicyAlone(t *testing.T) {
-	s := storeOf(t, release.Baseline)
+	s := storeOf(t, wazuhversion.Baseline)
 	update(t, s, func(tx *Tx) error {
 		_, err := tx.AddDefinition(Policies, "own", withUninstall)
 		return err
 	})
-	s.cfg.Presented.Set(release.Newest)
+	s.cfg.Presented.Set(wazuhversion.Newest)
 	if allowsUninstall(read(t, s)) || s.incomplete.Load() {
 		t.Error("two policies were to get the same definition")
 	}
@@ -39,9 +39,9 @@ func TestRead_LeavesAnOwnUninstallPolicyAlone(t *testing.T) {
 // Only a running master adds agent:uninstall. A command such as "testudo api password" must
 // not, because it couldn't log the change.
 func TestRead_OnlyAMasterAddsUninstall(t *testing.T) {
-	s := storeOf(t, release.Baseline)
+	s := storeOf(t, wazuhversion.Baseline)
 	read(t, s)
-	s.cfg.Release.Set(release.Newest)
+	s.cfg.Release.Set(wazuhversion.Newest)
 	s.cfg.Presented = nil
 	if allowsUninstall(read(t, s)) {
 		t.Error("the policy has changed")

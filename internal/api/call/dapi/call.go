@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -22,7 +22,7 @@ import (
 // Handle answers a request from a local program (the `dapi` command,
 // docs/internals/dapi.md#routing). It passes the answer to the send callback, in one or
 // more pieces; the answer counts against Config.AnswerBytes until send returns. Handle
-// returns send's error, the context's cause, or a *fault.Error if the request is
+// returns send's error, the context's cause, or a *errcode.Error if the request is
 // malformed or the node is busy.
 func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
 	return m.answerLocal(ctx, client, request, send)
@@ -51,7 +51,7 @@ func (e *engine) answerLocal(ctx context.Context, client string, request []byte,
 func (m *Master) Forward(ctx context.Context, client, node string, request []byte, send func(answer ...[]byte) error) error {
 	err := m.relay(ctx, client, node, request, send)
 	if errors.Is(err, errGone) {
-		return fault.New(fault.UnknownNode, nil)
+		return errcode.New(errcode.UnknownNode, nil)
 	}
 	return err
 }
@@ -64,7 +64,7 @@ func (w *Worker) Handle(ctx context.Context, client string, request []byte, send
 	}
 	err := w.relay(ctx, client, masterName, request, send)
 	if errors.Is(err, errGone) {
-		return fault.New(fault.NotConnected, nil)
+		return errcode.New(errcode.NotConnected, nil)
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (e *engine) relay(ctx context.Context, client, node string, request []byte,
 	if l == nil {
 		return errGone
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, errcode.New(errcode.APITimeout, nil))
 	defer cancel()
 	record := &Record{ID: client, From: e.cfg.Node, Began: time.Now(), Hops: []Hop{{Node: node}}}
 	var answer reply
@@ -143,7 +143,7 @@ func (e *engine) answer(ctx context.Context, id, asker string, via Via, request 
 		return reply{}, err
 	}
 	j := &job{Request: r, asker: asker, via: via, record: e.recordReceived(id, asker, r), whyAlone: e.whyAlone(r, "")}
-	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, errcode.New(errcode.APITimeout, nil))
 	defer cancel()
 
 	answer := e.resolveGuarded(ctx, j)
@@ -217,7 +217,7 @@ func (e *engine) nameUnreachable(ctx context.Context, j *job, replies []reply, a
 		return replies
 	}
 	if len(replies) == 1 {
-		if replies[0].outcome.Err.Code != fault.UnknownNode {
+		if replies[0].outcome.Err.Code != errcode.UnknownNode {
 			return replies
 		}
 		replies = nil
@@ -254,14 +254,14 @@ func (e *engine) askNode(ctx context.Context, part *job, hop *Hop, keepRaw bool)
 // disconnected, the error has the node's name in its IDs field. engine.merge then
 // reports the node as a failed item, and keeps the results of the other nodes.
 func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.Outcome {
-	var f *fault.Error
+	var f *errcode.Error
 	name := hop.Node
 	switch {
 	case errors.Is(err, errGone) && !r.Broadcasting && !r.Permissions.Allows("cluster:read", "node:id:"+hop.Node):
-		f = fault.New(fault.UnknownNode, "the node that must answer isn't connected")
+		f = errcode.New(errcode.UnknownNode, "the node that must answer isn't connected")
 		name = result.UnknownNode
 	case errors.Is(err, errGone):
-		f = fault.New(fault.UnknownNode, hop.Node)
+		f = errcode.New(errcode.UnknownNode, hop.Node)
 	case !errors.As(err, &f):
 		return e.failed(r, err)
 	case !many:
@@ -270,8 +270,8 @@ func (e *engine) nodeFailed(r *Request, hop *Hop, err error, many bool) result.O
 	}
 	hop.Code = int(f.Code)
 	item := *f
-	item.Title, item.Class = f.Class.Title(), fault.ClassBadRequest
-	item.IDs = fault.TextIDs(name)
+	item.Title, item.Class = f.Class.Title(), errcode.ClassBadRequest
+	item.IDs = errcode.TextIDs(name)
 	return result.Outcome{Err: &item}
 }
 
@@ -351,7 +351,7 @@ func (e *engine) refuseCode(j *job, r reply) reply {
 		return r
 	}
 	r.done()
-	err := fault.New(fault.Unspecified, "the result has a field name that the cluster protocol reserves")
+	err := errcode.New(errcode.Unspecified, "the result has a field name that the cluster protocol reserves")
 	e.logBadAnswer(j, "answer withheld", err)
 	return reply{outcome: e.failed(j.Request, err)}
 }

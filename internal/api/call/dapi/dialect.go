@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // This file translates requests for nodes of other releases
@@ -30,9 +30,9 @@ func (f *Function) fits(r *Request) bool {
 
 // inPeerDialect returns r as the peer expects it, or an error if the peer can't run it.
 // The result is r itself if nothing has to change.
-func (l *link) inPeerDialect(r *Request) (*Request, *fault.Error) {
+func (l *link) inPeerDialect(r *Request) (*Request, *errcode.Error) {
 	if l.s.PeerIsTestudo() {
-		return withAsyncOf(release.Baseline, r), nil // older Testudo versions accept only the baseline release's "is_async" value
+		return withAsyncOf(wazuhversion.Baseline, r), nil // older Testudo versions accept only the baseline release's "is_async" value
 	}
 	if refusal := l.refuseMasks(r); refusal != nil {
 		return nil, refusal
@@ -40,7 +40,7 @@ func (l *link) inPeerDialect(r *Request) (*Request, *fault.Error) {
 	return translate(l.s.Release(), r)
 }
 
-func withAsyncOf(peer release.Release, r *Request) *Request {
+func withAsyncOf(peer wazuhversion.Release, r *Request) *Request {
 	if r.Async == peer.HasAsyncAgentCalls() || !slices.Contains(becameAsync, r.Function.Key()) {
 		return r
 	}
@@ -50,13 +50,13 @@ func withAsyncOf(peer release.Release, r *Request) *Request {
 }
 
 // translate is like link.inPeerDialect for a Wazuh node of the given release.
-func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
+func translate(peer wazuhversion.Release, r *Request) (*Request, *errcode.Error) {
 	if strings.HasPrefix(r.Function.Module, ownModules) {
-		return nil, fault.New(fault.NotInRelease, r.Function.Name+" needs a Testudo node")
+		return nil, errcode.New(errcode.NotInRelease, r.Function.Name+" needs a Testudo node")
 	}
 	key := r.Function.Key()
 	if why := peer.WhyNoCall(key); why != "" {
-		return nil, fault.New(fault.NotInRelease, r.Function.Name+" "+why)
+		return nil, errcode.New(errcode.NotInRelease, r.Function.Name+" "+why)
 	}
 	args := renameArgs(peer, key, r.Args)
 	for _, m := range args {
@@ -69,7 +69,7 @@ func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
 		case value == "null" || value == "false": // drop an unsupported argument if it has its default value
 			removeMember(&args, m.Name)
 		default:
-			return nil, fault.New(fault.NotInRelease, r.Function.Name+" with"+strings.TrimPrefix(feature, key)+" "+why)
+			return nil, errcode.New(errcode.NotInRelease, r.Function.Name+" with"+strings.TrimPrefix(feature, key)+" "+why)
 		}
 	}
 	if !slices.EqualFunc(args, r.Args, func(a, b result.Member) bool { return a.Name == b.Name }) {
@@ -82,7 +82,7 @@ func translate(peer release.Release, r *Request) (*Request, *fault.Error) {
 
 // renameArgs returns the arguments of a function under the names that the peer knows. It
 // doesn't modify args.
-func renameArgs(peer release.Release, function string, args result.Object) result.Object {
+func renameArgs(peer wazuhversion.Release, function string, args result.Object) result.Object {
 	take := func(name string) json.RawMessage {
 		v, given := argument(args, name)
 		removeMember(&args, name) // copies args, so the caller's object stays unchanged
@@ -125,10 +125,10 @@ func renameArgs(peer release.Release, function string, args result.Object) resul
 // refusedByPeer builds the error reply for a request that the peer can't run. The error
 // lists the request's agents, or else the node, so that merging turns it into a failed
 // item.
-func (l *link) refusedByPeer(r *Request, why *fault.Error) reply {
-	why.IDs = fault.TextIDs(l.peer())
+func (l *link) refusedByPeer(r *Request, why *errcode.Error) reply {
+	why.IDs = errcode.TextIDs(l.peer())
 	if t, err := targetsOf(r.Args); err == nil && len(t.agents) > 0 && !t.allAgents {
-		why.IDs = fault.TextIDs(t.agents...)
+		why.IDs = errcode.TextIDs(t.agents...)
 	}
 	origin := result.Origin{Node: l.peer(), Readable: r.Permissions.Allows("cluster:read", "node:id:"+l.peer())}
 	o := result.Outcome{Err: origin.Blame(why)}

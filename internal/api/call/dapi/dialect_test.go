@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestTranslate(t *testing.T) {
@@ -33,7 +33,7 @@ func TestTranslate(t *testing.T) {
 		{"4.10.4", "agent.get_full_overview", `{}`, "get_full_overview runs in Wazuh 4.10.4 only for the node's own API"},
 		{"4.14.4", "agent.get_full_overview", `{}`, `{} false`},
 	} {
-		peer, _ := release.Parse(c.peer)
+		peer, _ := wazuhversion.Parse(c.peer)
 		r, err := DecodeRequest(ask{function: "wazuh." + c.function, args: c.args}.JSON(), 1<<16)
 		if err != nil {
 			t.Fatal(err)
@@ -88,10 +88,10 @@ func TestOlderWorker(t *testing.T) {
 		if got := items(t, mustAsk(t, answer, err)); got != `"m3" "w4"` {
 			t.Errorf("got the items %s", got)
 		}
-		if failed := read(t, answer).Result.(*result.Affected).Failed; len(failed) != 1 || failed[0].Err.Code != fault.NotInRelease || fmt.Sprint(failed[0].IDs) != "[w3]" {
+		if failed := read(t, answer).Result.(*result.Affected).Failed; len(failed) != 1 || failed[0].Err.Code != errcode.NotInRelease || fmt.Sprint(failed[0].IDs) != "[w3]" {
 			t.Errorf("got %s", answer)
 		}
-		if answer, err = w.AskNode(t.Context(), "c", "w3", reload); code(t, mustAsk(t, answer, err)) != fault.NotInRelease {
+		if answer, err = w.AskNode(t.Context(), "c", "w3", reload); code(t, mustAsk(t, answer, err)) != errcode.NotInRelease {
 			t.Errorf("forwarded: %s", answer)
 		}
 		restart := ask{"wazuh.agent.restart_agents", `{"agent_list": ["001", "005", "009"]}`, DistributedMaster, `, "is_async": true`}.JSON()

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -50,33 +50,33 @@ func TestCut(t *testing.T) {
 	for name, c := range map[string]struct {
 		ask  func(w *world) ([]byte, error)
 		cut  string
-		want fault.Code
+		want errcode.Code
 		ran  string // the node that runs the function
 	}{
 		"worker to master": {
 			func(w *world) ([]byte, error) {
 				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9}`, LocalMaster, allNodes}.JSON())
-			}, "w3", fault.NotConnected, "m3",
+			}, "w3", errcode.NotConnected, "m3",
 		},
 		"master to worker, forwarded": {
 			func(w *world) ([]byte, error) {
 				return w.AskNode(w.t.Context(), "7", "w4", ask{"test.sleep", `{"seconds": 9}`, LocalAny, allNodes}.JSON())
-			}, "w4", fault.UnknownNode, "w4",
+			}, "w4", errcode.UnknownNode, "w4",
 		},
 		"master to worker, routed": {
 			func(w *world) ([]byte, error) {
 				return w.Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
-			}, "w4", fault.UnknownNode, "w4",
+			}, "w4", errcode.UnknownNode, "w4",
 		},
 		"worker to worker, the asker": {
 			func(w *world) ([]byte, error) {
 				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
-			}, "w3", fault.NotConnected, "w4",
+			}, "w3", errcode.NotConnected, "w4",
 		},
 		"worker to worker, the answerer": {
 			func(w *world) ([]byte, error) {
 				return w.workers["w3"].Ask(w.t.Context(), "7", ask{"test.sleep", `{"seconds": 9, "node_id": "w4"}`, DistributedMaster, allNodes}.JSON())
-			}, "w4", fault.UnknownNode, "w4",
+			}, "w4", errcode.UnknownNode, "w4",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -95,7 +95,7 @@ func TestCut(t *testing.T) {
 				if got.took != 2*time.Second {
 					t.Errorf("answered after %v", got.took)
 				}
-				e := fault.From(got.err)
+				e := errcode.From(got.err)
 				if got.err == nil {
 					e = read(t, got.answer).Err
 				}
@@ -174,7 +174,7 @@ func TestDeadlineTravels(t *testing.T) {
 			t.Errorf("%d still run", n)
 		}
 		got := <-done
-		if e := fault.From(got.err); got.err == nil && code(t, got.answer) != fault.APITimeout || got.err != nil && e.Code != fault.APITimeout {
+		if e := errcode.From(got.err); got.err == nil && code(t, got.answer) != errcode.APITimeout || got.err != nil && e.Code != errcode.APITimeout {
 			t.Errorf("got %s %v", got.answer, got.err)
 		}
 	})
@@ -189,16 +189,16 @@ func TestLateAnswer(t *testing.T) {
 		_, far, _ = pairtest.Connect(t, "w3", true, pairtest.Of(w.Offer), pairtest.ByHand(requests, "dapi"))
 		synctest.Wait()
 		_, err := w.AskNode(t.Context(), "7", "w3", ask{function: "test.sleep"}.JSON())
-		if e := fault.From(err); e.Code != fault.APITimeout || e.Class != fault.ClassCluster {
+		if e := errcode.From(err); e.Code != errcode.APITimeout || e.Class != errcode.ClassCluster {
 			t.Errorf("got %v", err)
 		}
 		id := idOf(<-requests)
 		sid := far.SendText(t, `{"__wazuh_result__": {}}`)
 		_, err = far.Request(t.Context(), "dapi_res", []byte(id+" "+sid))
-		if !fault.Has(err, fault.NoForwarding) {
+		if !errcode.Has(err, errcode.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
-		if _, err := far.Request(t.Context(), "dapi_err", []byte(id+" too late")); !fault.Has(err, fault.NoForwarding) {
+		if _, err := far.Request(t.Context(), "dapi_err", []byte(id+" too late")); !errcode.Has(err, errcode.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
 		w.checkIdle(t)
@@ -227,21 +227,21 @@ func TestErrorOfANode(t *testing.T) {
 		requests := make(chan string, 1)
 		_, far, _ := pairtest.Connect(t, "w3", true, pairtest.Of(w.Offer), pairtest.ByHand(requests, "dapi"))
 		synctest.Wait()
-		for text, want := range map[string]fault.Code{
-			"No module named 'nope'":                             fault.RemoteText,
-			string(fault.New(fault.NodeAbsent, nil).JSON()):      fault.NodeAbsent,
-			string(fault.New(fault.DatabaseRead, "gone").JSON()): fault.DatabaseRead,
+		for text, want := range map[string]errcode.Code{
+			"No module named 'nope'":                                 errcode.RemoteText,
+			string(errcode.New(errcode.NodeAbsent, nil).JSON()):      errcode.NodeAbsent,
+			string(errcode.New(errcode.DatabaseRead, "gone").JSON()): errcode.DatabaseRead,
 		} {
 			done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 			id := idOf(<-requests)
 			if _, err := far.Request(t.Context(), "dapi_err", []byte(id+" "+text)); err != nil {
 				t.Fatal(err)
 			}
-			if got := <-done; !fault.Has(got.err, want) {
+			if got := <-done; !errcode.Has(got.err, want) {
 				t.Errorf("%s: got %s %v", text, got.answer, got.err)
 			}
 		}
-		if _, err := far.Request(t.Context(), "dapi_err", []byte("nospace")); !fault.Has(err, fault.Unspecified) {
+		if _, err := far.Request(t.Context(), "dapi_err", []byte("nospace")); !errcode.Has(err, errcode.Unspecified) {
 			t.Errorf("got %v", err)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
@@ -176,7 +176,7 @@ func (e *engine) failed(r *Request, err error) result.Outcome {
 	if e.elected() && errors.Is(err, context.Canceled) { // report a lost mastership; after any other cancellation, nobody reads the answer
 		err = ledger.ErrDeposed
 	}
-	if _, numbered := fault.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
+	if _, numbered := errcode.As(err); !numbered && !errors.Is(err, context.Canceled) && !errors.Is(err, errAskerGone) {
 		e.refusals.Log(e.cfg.Log, slog.LevelError, "Error in distributed API: "+logging.Quote(err.Error()),
 			slog.String("function", logging.Cut(r.Function.Key())))
 	}

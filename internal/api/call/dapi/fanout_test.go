@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const restart = "wazuh.agent.restart_agents"
@@ -46,7 +46,7 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 		// As in Wazuh, the error for the unknown node w9 has the class WazuhError but
 		// the title "Wazuh Cluster Error".
 		for _, f := range read(t, onMaster).Result.(*result.Affected).Failed {
-			if f.Err.Code == fault.UnknownNode && (f.Err.Class != fault.ClassBadRequest || f.Err.Heading() != "Wazuh Cluster Error" || f.Err.Extra != "w9") {
+			if f.Err.Code == errcode.UnknownNode && (f.Err.Class != errcode.ClassBadRequest || f.Err.Heading() != "Wazuh Cluster Error" || f.Err.Extra != "w9") {
 				t.Errorf("failed node: %s", f.Err.JSON())
 			}
 		}
@@ -54,18 +54,18 @@ func TestFanOut_MergesInOneAnswer(t *testing.T) {
 }
 
 func TestMerge_OneErrorDoesNotHideAnother(t *testing.T) {
-	failure := func(code fault.Code, ids ...string) reply {
-		return reply{outcome: result.Outcome{Err: &fault.Error{Code: code, Class: fault.ClassBadRequest, IDs: fault.TextIDs(ids...)}}}
+	failure := func(code errcode.Code, ids ...string) reply {
+		return reply{outcome: result.Outcome{Err: &errcode.Error{Code: code, Class: errcode.ClassBadRequest, IDs: errcode.TextIDs(ids...)}}}
 	}
 	merge := func(replies ...reply) result.Outcome {
 		return new(engine).merge(nil, plan{named: len(replies)}, replies).outcome
 	}
-	absent := failure(fault.UnknownNode, "w9")
+	absent := failure(errcode.UnknownNode, "w9")
 	items := reply{outcome: result.Outcome{Result: new(result.Affected)}}
-	if got := merge(failure(fault.CatchingUp), absent, items); got.Err == nil || got.Err.Code != fault.CatchingUp {
+	if got := merge(failure(errcode.CatchingUp), absent, items); got.Err == nil || got.Err.Code != errcode.CatchingUp {
 		t.Errorf("with a node that has failed as a whole: %s", got.JSON())
 	}
-	if got := failures(t, merge(failure(fault.PermissionDenied, "007"), absent, items).JSON()); got != "4000 [007] 3022 [w9] " {
+	if got := failures(t, merge(failure(errcode.PermissionDenied, "007"), absent, items).JSON()); got != "4000 [007] 3022 [w9] " {
 		t.Errorf("failed %s", got)
 	}
 }
@@ -170,7 +170,7 @@ func TestFanOut_FrozenNode(t *testing.T) {
 		began := time.Now()
 		answer, err := w.Ask(t.Context(), "7", ask{"test.sleep", `{"seconds": 1000, "node_list": ["w4"]}`, DistributedMaster,
 			allNodes + `, "wait_for_complete": true`}.JSON())
-		if got := code(t, mustAsk(t, answer, err)); got != fault.APITimeout {
+		if got := code(t, mustAsk(t, answer, err)); got != errcode.APITimeout {
 			t.Errorf("got %s", answer)
 		}
 		if took := time.Since(began); took != 200*time.Second {

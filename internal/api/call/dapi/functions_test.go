@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // sleeping counts the running calls of test.sleep, by node.
@@ -104,7 +104,7 @@ func restartAgents(_ context.Context, c *Call, args struct {
 	a := &result.Affected{AllMsg: "all", SomeMsg: "some", NoneMsg: "none"}
 	for _, id := range args.Agents {
 		if n, err := agent.ParseID(id); err != nil || n > 12 {
-			a.Fail(fault.New(fault.UnknownAgent, nil), fault.TextID(id))
+			a.Fail(errcode.New(errcode.UnknownAgent, nil), errcode.TextID(id))
 			continue
 		}
 		if err := a.Add(id); err != nil {
@@ -141,9 +141,9 @@ func getAgents(_ context.Context, _ *Call, args struct {
 }) (result.Result, error) {
 	switch {
 	case args.Limit != nil && *args.Limit == 0:
-		return nil, fault.New(fault.LimitZero, nil)
+		return nil, errcode.New(errcode.LimitZero, nil)
 	case args.Query == "zzz":
-		return nil, &fault.Error{Code: 1407, Class: fault.ClassBadRequest, Extra: args.Query}
+		return nil, &errcode.Error{Code: 1407, Class: errcode.ClassBadRequest, Extra: args.Query}
 	}
 	return &result.Affected{}, nil
 }
@@ -175,7 +175,7 @@ func shuffle(_ context.Context, c *Call, args struct {
 	a := &result.Affected{}
 	for _, n := range args.Items[c.Node] {
 		if n < 0 {
-			a.Fail(fault.New(fault.UnknownAgent, nil), fault.TextID(strconv.Itoa(-n)))
+			a.Fail(errcode.New(errcode.UnknownAgent, nil), errcode.TextID(strconv.Itoa(-n)))
 		} else if err := a.Add(n); err != nil {
 			return nil, err
 		}

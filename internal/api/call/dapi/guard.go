@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -96,11 +96,11 @@ func (e *engine) guard(ctx context.Context, j *job) (done func(result.Outcome), 
 	switch {
 	case err != nil:
 	case e.cfg.Guard == nil:
-		err = fault.RunOnMaster(e.cfg.Node)
+		err = errcode.RunOnMaster(e.cfg.Node)
 	default:
 		done, err = e.cfg.Guard(ctx, j.via, j.Request)
 	}
-	if fault.Has(err, fault.NotForWorkers) {
+	if errcode.Has(err, errcode.NotForWorkers) {
 		e.refusals.Log(e.cfg.Log, slog.LevelWarn, "Refused a worker's request that needs a user's login, or that the API doesn't offer. "+
 			"If nobody has run a command there, check that node.", slog.String("worker", j.via.Node), slog.String("function", logging.Cut(j.Function.Key())))
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -29,12 +29,12 @@ func TestHostile_Requests(t *testing.T) {
 		w := newWorld(t, nil)
 		far, got := w.fakeWorker("w3")
 		for _, payload := range []string{"", "nospace", " {}", strings.Repeat("x", maxID+1) + " {}"} {
-			if _, err := far.Request(t.Context(), "dapi", []byte(payload)); !fault.Has(err, fault.Unspecified) {
+			if _, err := far.Request(t.Context(), "dapi", []byte(payload)); !errcode.Has(err, errcode.Unspecified) {
 				t.Errorf("dapi %.20q: %v", payload, err)
 			}
 		}
 		for _, payload := range []string{"", "1", "1 2", "1 x {}", "1 -5 {}", "1 99999999999 {}"} {
-			if _, err := far.Request(t.Context(), "t_dapi", []byte(payload)); !fault.Has(err, fault.Unspecified) {
+			if _, err := far.Request(t.Context(), "t_dapi", []byte(payload)); !errcode.Has(err, errcode.Unspecified) {
 				t.Errorf("t_dapi %q: %v", payload, err)
 			}
 		}
@@ -49,7 +49,7 @@ func TestHostile_Requests(t *testing.T) {
 		}
 		for _, command := range []string{"dapi_res", "t_dapi_res", "dapi_err"} {
 			for _, payload := range []string{"", "nospace"} {
-				if _, err := far.Request(t.Context(), command, []byte(payload)); !fault.Has(err, fault.Unspecified) {
+				if _, err := far.Request(t.Context(), command, []byte(payload)); !errcode.Has(err, errcode.Unspecified) {
 					t.Errorf("%s %q: %v", command, payload, err)
 				}
 			}
@@ -67,10 +67,10 @@ func TestHostile_AnswersForOthers(t *testing.T) {
 		done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 		id := idOf(<-requests)
 		sid := forger.SendText(t, "forged")
-		if _, err := forger.Request(t.Context(), "dapi_res", []byte(id+" "+sid)); !fault.Has(err, fault.NoForwarding) {
+		if _, err := forger.Request(t.Context(), "dapi_res", []byte(id+" "+sid)); !errcode.Has(err, errcode.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
-		if _, err := forger.Request(t.Context(), "dapi_err", []byte(id+" forged")); !fault.Has(err, fault.NoForwarding) {
+		if _, err := forger.Request(t.Context(), "dapi_err", []byte(id+" forged")); !errcode.Has(err, errcode.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
 		sid = honest.SendText(t, "true")
@@ -80,7 +80,7 @@ func TestHostile_AnswersForOthers(t *testing.T) {
 		if got := <-done; string(got.answer) != "true" {
 			t.Errorf("got %s %v", got.answer, got.err)
 		}
-		if _, err := honest.Request(t.Context(), "dapi_err", []byte(id+" again")); !fault.Has(err, fault.NoForwarding) {
+		if _, err := honest.Request(t.Context(), "dapi_err", []byte(id+" again")); !errcode.Has(err, errcode.NoForwarding) {
 			t.Errorf("got %v", err)
 		}
 		w.checkIdle(t)
@@ -129,7 +129,7 @@ func TestHostile_NoString(t *testing.T) {
 			done := askAsync(func() ([]byte, error) { return w.AskNode(t.Context(), "7", "w3", []byte("{}")) })
 			id := idOf(<-requests)
 			_, _ = far.Request(t.Context(), "dapi_res", []byte(id+" "+sid))
-			if got := <-done; !fault.Has(got.err, fault.StringAbsent) {
+			if got := <-done; !errcode.Has(got.err, errcode.StringAbsent) {
 				t.Errorf("%q: got %s %v", sid, got.answer, got.err)
 			}
 		}

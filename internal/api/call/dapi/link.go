@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -108,7 +108,7 @@ func (l *link) call(ctx context.Context, asker string, r *Request, encoded []byt
 }
 
 // ask sends a request to the peer and waits for the answer. It stores the request's ID
-// in *id. The error is errGone, the peer's error, a timeout, fault.Busy or the
+// in *id. The error is errGone, the peer's error, a timeout, errcode.Busy or the
 // context's cause.
 func (l *link) ask(ctx context.Context, asker string, request []byte, id *string) (reply, error) {
 	q, err := l.open(asker, len(request))
@@ -157,8 +157,8 @@ func (l *link) hold(q *pending, data session.Pieces) (reply, error) {
 func (l *link) askError(ctx context.Context, err error) error {
 	var remote *session.RemoteError
 	switch {
-	case ctx.Err() != nil && fault.Has(context.Cause(ctx), fault.APITimeout):
-		return &fault.Error{Code: fault.APITimeout, Class: fault.ClassCluster}
+	case ctx.Err() != nil && errcode.Has(context.Cause(ctx), errcode.APITimeout):
+		return &errcode.Error{Code: errcode.APITimeout, Class: errcode.ClassCluster}
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.As(err, &remote):
@@ -169,7 +169,7 @@ func (l *link) askError(ctx context.Context, err error) error {
 	return err
 }
 
-// open registers a pending request. It returns fault.Busy if the peer already has too
+// open registers a pending request. It returns errcode.Busy if the peer already has too
 // many of our requests to answer.
 func (l *link) open(asker string, size int) (*pending, error) {
 	q := &pending{id: session.NewID(), asker: asker, size: int64(size), done: make(chan response, 1)}
@@ -274,7 +274,7 @@ func (l *link) handleResult(_ context.Context, s *session.Session, payload []byt
 	}
 	data, err := s.TakePieces(string(sid))
 	if err != nil {
-		err = fault.Wrap(fault.StringAbsent, nil, err)
+		err = errcode.Wrap(errcode.StringAbsent, nil, err)
 	}
 	return l.answered(string(id), data, err)
 }
@@ -308,7 +308,7 @@ func (l *link) answered(id string, data session.Pieces, err error) (session.Repl
 func (l *link) unknown(id string) (session.Reply, error) {
 	l.s.Log().Debug("Dropped an answer to an unknown or expired request", "id", logging.Cut(id))
 	if l.e.master {
-		return session.Reply{}, fault.New(fault.NoForwarding, nil)
+		return session.Reply{}, errcode.New(errcode.NoForwarding, nil)
 	}
 	return session.OK("Response forwarded to worker"), nil
 }
@@ -320,9 +320,9 @@ func (l *link) handleError(_ context.Context, _ *session.Session, payload []byte
 	if !ok {
 		return session.Reply{}, errors.New("id and error expected")
 	}
-	reason := fault.Parse(text)
+	reason := errcode.Parse(text)
 	if !l.deliver(string(id), func(*pending) response { return response{err: reason} }) {
-		return session.Reply{}, fault.New(fault.NoForwarding, logging.Quote(string(id[:min(len(id), maxID)])))
+		return session.Reply{}, errcode.New(errcode.NoForwarding, logging.Quote(string(id[:min(len(id), maxID)])))
 	}
 	return session.OK("DAPI error forwarded to worker"), nil
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/pairtest"
 )
@@ -85,11 +85,11 @@ func TestThousandCallsWithOneNodeFrozen(t *testing.T) {
 		}
 		for i, done := range toFrozen {
 			got := <-done
-			c := fault.From(got.err)
+			c := errcode.From(got.err)
 			if got.err == nil {
 				c = read(t, got.answer).Err
 			}
-			if c == nil || c.Code != fault.RequestTimeout && c.Code != fault.APITimeout {
+			if c == nil || c.Code != errcode.RequestTimeout && c.Code != errcode.APITimeout {
 				t.Errorf("%d of the frozen one: %s %v", i, got.answer, got.err)
 			}
 			if got.took > 200*time.Second {
@@ -161,7 +161,7 @@ func TestBusy(t *testing.T) {
 			}
 			synctest.Wait()
 			began := time.Now()
-			if answer, err := again(ctx); !fault.Has(err, fault.Busy) || time.Since(began) > 0 {
+			if answer, err := again(ctx); !errcode.Has(err, errcode.Busy) || time.Since(began) > 0 {
 				t.Errorf("%s: got %s %v after %v", where, answer, err, time.Since(began))
 			}
 			cancel()
@@ -182,7 +182,7 @@ func TestBusy_TooManyUnanswered(t *testing.T) {
 			go func() { _, _ = w.AskNode(ctx, "7", "w9", []byte("{}")) }()
 		}
 		synctest.Wait()
-		if _, err := w.AskNode(t.Context(), "7", "w9", []byte("{}")); !fault.Has(err, fault.Busy) {
+		if _, err := w.AskNode(t.Context(), "7", "w9", []byte("{}")); !errcode.Has(err, errcode.Busy) {
 			t.Errorf("got %v", err)
 		}
 		cancel()
@@ -264,7 +264,7 @@ func TestBusy_Flood(t *testing.T) {
 			switch {
 			case err == nil:
 				told++
-			case fault.Has(err, fault.Busy):
+			case errcode.Has(err, errcode.Busy):
 				refused++
 			default:
 				t.Fatal(err)
@@ -291,7 +291,7 @@ func TestTooLargeAnswer(t *testing.T) {
 			if err == nil {
 				err = read(t, answer).Err
 			}
-			if !fault.Has(err, fault.Busy) {
+			if !errcode.Has(err, errcode.Busy) {
 				t.Errorf("%s: got %.200s %v", name, answer, err)
 			}
 		}

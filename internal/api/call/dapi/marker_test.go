@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // An answer must never contain a type marker such as "__unhandled_exc__", whichever
@@ -26,7 +26,7 @@ func TestAnswers_CarryNoCode(t *testing.T) {
 			{"wazuh.agent.get_agent_config", `{"agent_list": ["001", "005"]}`, DistributedMaster, ""},
 		} {
 			answer, err := worker.Ask(t.Context(), "7", request.JSON())
-			if code(t, mustAsk(t, answer, err)) != fault.Unspecified || bytes.Contains(answer, []byte("__unhandled_exc__")) {
+			if code(t, mustAsk(t, answer, err)) != errcode.Unspecified || bytes.Contains(answer, []byte("__unhandled_exc__")) {
 				t.Errorf("%+v: %s", request, answer)
 			}
 		}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file serves the node's own HTTP API. Its requests take the same steps as those in
@@ -61,7 +61,7 @@ func (e *engine) Call(ctx context.Context, request *Request) Answer {
 		return Answer{Outcome: e.failed(&r, err)}
 	}
 	defer leave()
-	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, fault.New(fault.APITimeout, nil))
+	ctx, cancel := context.WithTimeoutCause(ctx, e.cfg.Timeout, errcode.New(errcode.APITimeout, nil))
 	defer cancel()
 
 	j := &job{Request: &r, asker: asker, record: &Record{ID: ownID, From: e.cfg.Node, Function: r.Function.Key(), Began: time.Now()}}
@@ -85,8 +85,8 @@ func checkArgs(args result.Object, limit int) (size int, err error) {
 			return 0, busy("arguments of more than %d bytes", limit)
 		}
 		if result.HasTypeMarker(m.Value) && !isDate(m) {
-			err := fault.New(fault.Unspecified, "an argument has a field name that the cluster protocol reserves")
-			err.Class = fault.ClassBadRequest
+			err := errcode.New(errcode.Unspecified, "an argument has a field name that the cluster protocol reserves")
+			err.Class = errcode.ClassBadRequest
 			return 0, err
 		}
 	}
@@ -118,12 +118,12 @@ func (e *engine) askMaster(ctx context.Context, j *job) reply {
 	answer, err := e.askNode(ctx, j, hop, false)
 	hop.Took = time.Since(j.record.Began)
 	if errors.Is(err, errGone) {
-		err = fault.New(fault.NotConnected, nil)
+		err = errcode.New(errcode.NotConnected, nil)
 	}
 	if err != nil {
 		return reply{outcome: e.failed(j.Request, err)}
 	}
-	isRefused := hop.Code == int(fault.TokenRefused) || hop.Code == int(fault.NotForWorkers)
+	isRefused := hop.Code == int(errcode.TokenRefused) || hop.Code == int(errcode.NotForWorkers)
 	j.isRecorded = records && !isRefused
 	return answer
 }

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // own calls a function with all permissions, and returns the encoded outcome.
@@ -45,7 +45,7 @@ func TestCall_RunsWhereTheTypeSays(t *testing.T) {
 			t.Errorf("%d bytes of answers are still counted", held)
 		}
 		w3.cut()
-		if got := code(t, own(t, w3, "wazuh.cluster", "get_node_wrapper", LocalMaster, "{}")); got != fault.NotConnected {
+		if got := code(t, own(t, w3, "wazuh.cluster", "get_node_wrapper", LocalMaster, "{}")); got != errcode.NotConnected {
 			t.Errorf("without a master: error %d", got)
 		}
 	})
@@ -55,7 +55,7 @@ func TestCall_RefusesTypeMarkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		const args = `{"group_id": {"a": [{"__unhandled_exc__": {"__class__": "x", "__args__": []}}]}}`
 		o := read(t, own(t, newWorld(t, nil), "wazuh.agent", "create_group", LocalMaster, args))
-		if o.Err == nil || o.Err.Class != fault.ClassBadRequest {
+		if o.Err == nil || o.Err.Class != errcode.ClassBadRequest {
 			t.Errorf("got %s", o.JSON())
 		}
 	})
@@ -83,7 +83,7 @@ func TestCall_WithoutPermissionsHasNone(t *testing.T) {
 		w := newWorld(t, nil)
 		for _, c := range []Caller{w, w.join("w3", plain, nil)} {
 			answer := c.Call(t.Context(), &Request{Function: Callable("test", "may"), Type: LocalMaster, Args: result.Object{}})
-			if got := code(t, answer.JSON()); got != fault.PermissionDenied {
+			if got := code(t, answer.JSON()); got != errcode.PermissionDenied {
 				t.Errorf("got error %d", got)
 			}
 			answer.Done()

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Names of the arguments that determine which nodes run a request.
@@ -305,7 +305,7 @@ func (p planner) authorise(r *Request, out *plan, named bool) error {
 		return err
 	}
 	if len(verdict.Denied) > 0 && !r.RemoveDenied && !r.Broadcasting {
-		out.failed = append(out.failed, result.Failure{Err: denied, IDs: fault.TextIDs(verdict.Denied...)})
+		out.failed = append(out.failed, result.Failure{Err: denied, IDs: errcode.TextIDs(verdict.Denied...)})
 	}
 	return nil
 }
@@ -325,7 +325,7 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 		}
 		for _, name := range allowed {
 			if !slices.Contains(connected, name) {
-				return fault.New(fault.NodeAbsent, nil)
+				return errcode.New(errcode.NodeAbsent, nil)
 			}
 		}
 		return nil
@@ -338,14 +338,14 @@ func (p *plan) keep(allowed, known, connected []string, named bool) error {
 		case !slices.Contains(known, s.node):
 			absent = append(absent, s.node)
 		case !slices.Contains(connected, s.node):
-			return fault.New(fault.NodeAbsent, nil)
+			return errcode.New(errcode.NodeAbsent, nil)
 		default:
 			kept = append(kept, s)
 		}
 	}
 	p.shares = kept
 	if len(absent) > 0 {
-		p.failed = append(p.failed, result.Failure{Err: fault.New(fault.NodeAbsent, nil), IDs: fault.TextIDs(absent...)})
+		p.failed = append(p.failed, result.Failure{Err: errcode.New(errcode.NodeAbsent, nil), IDs: errcode.TextIDs(absent...)})
 	}
 	return nil
 }

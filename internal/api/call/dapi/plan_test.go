@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -107,7 +107,7 @@ func compareAnswer(t *testing.T, s recordedFanOut, got plan, err error) {
 		return // the recording holds no decodable answer
 	}
 	if err != nil {
-		if want.Err == nil || want.Err.Code != fault.From(err).Code {
+		if want.Err == nil || want.Err.Code != errcode.From(err).Code {
 			t.Errorf("got %v, recorded %s", err, s.Reply)
 		}
 		return
@@ -186,7 +186,7 @@ func TestPlan(t *testing.T) {
 }
 
 func describe(p plan, err error) (text string) {
-	if e := new(fault.Error); errors.As(err, &e) {
+	if e := new(errcode.Error); errors.As(err, &e) {
 		return fmt.Sprint(int(e.Code))
 	}
 	if err != nil {
@@ -205,7 +205,7 @@ func describe(p plan, err error) (text string) {
 func TestPlan_DatabaseError(t *testing.T) {
 	p := planner{own: "m3", agents: failing{}, nodes: func() []string { return []string{"m3"} }}
 	r := &Request{Permissions: rbac.All(), Args: result.Object{{Name: "agent_list", Value: json.RawMessage(`["001"]`)}}}
-	if _, err := p.plan(t.Context(), r); !fault.Has(err, fault.DatabaseUnreachable) {
+	if _, err := p.plan(t.Context(), r); !errcode.Has(err, errcode.DatabaseUnreachable) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -213,7 +213,7 @@ func TestPlan_DatabaseError(t *testing.T) {
 type failing struct{}
 
 func (failing) NodesOf(context.Context, []agent.ID) ([]AgentNode, error) {
-	return nil, fault.New(fault.DatabaseUnreachable, nil)
+	return nil, errcode.New(errcode.DatabaseUnreachable, nil)
 }
 
 // partOf keeps a null "limit" argument, but drops null agent and node arguments instead

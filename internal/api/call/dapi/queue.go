@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"runtime"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/status"
 )
@@ -38,8 +38,8 @@ func (c QueueConfig) withDefaults() QueueConfig {
 }
 
 // busy returns error 3090 with a formatted reason.
-func busy(format string, args ...any) *fault.Error {
-	return fault.New(fault.Busy, fmt.Sprintf(format, args...))
+func busy(format string, args ...any) *errcode.Error {
+	return errcode.New(errcode.Busy, fmt.Sprintf(format, args...))
 }
 
 // gate limits the number and size of unfinished requests, per sender and in total.
@@ -49,7 +49,7 @@ type gate struct {
 }
 
 // enter counts a request of the given size in bytes against the limits, until leave is
-// called. It returns fault.Busy if the request would exceed a limit.
+// called. It returns errcode.Busy if the request would exceed a limit.
 func (g *gate) enter(asker string, size int) (leave func(), err error) {
 	n := int64(size)
 	return g.Take(asker, n, func(own, total admit.Usage) error {
@@ -78,7 +78,7 @@ func newSlots(c QueueConfig, m *status.Registry) *admit.Slots[turn] {
 	})
 }
 
-// admit counts a request as unfinished until leave is called. It returns fault.Busy if
+// admit counts a request as unfinished until leave is called. It returns errcode.Busy if
 // there are too many unfinished requests, from this sender or in total.
 func (e *engine) admit(asker string, size int) (leave func(), err error) {
 	leave, err = e.gate.enter(asker, size)
@@ -102,7 +102,7 @@ type answers struct {
 const smallAnswer = 128
 
 // hold reserves size bytes of the memory limit for an answer to asker, until release is
-// called. It returns fault.Busy if the answer doesn't fit.
+// called. It returns errcode.Busy if the answer doesn't fit.
 func (a *answers) hold(asker string, size int) (release func(), err error) {
 	n := int64(size)
 	return a.Take(asker, n, func(own, total admit.Usage) error {

@@ -3,7 +3,7 @@ package dapi
 import (
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestGate(t *testing.T) {
@@ -21,7 +21,7 @@ func TestGate(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := enter("w1", 1); !fault.Has(err, fault.Busy) {
+	if err := enter("w1", 1); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("the 21st of one asker: %v", err)
 	}
 	for i := range 16 { // the total exceeds OpenAll, but every sender may have 16 (minOpen) requests
@@ -29,16 +29,16 @@ func TestGate(t *testing.T) {
 			t.Fatalf("%d: %v", i, err)
 		}
 	}
-	if err := enter("w2", 1); !fault.Has(err, fault.Busy) {
+	if err := enter("w2", 1); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("more than all may have: %v", err)
 	}
-	if err := enter("w3", 600); !fault.Has(err, fault.Busy) {
+	if err := enter("w3", 600); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("more bytes than one may have: %v", err)
 	}
 	if err := enter("w3", 500); err != nil {
 		t.Error(err)
 	}
-	if err := enter("w4", 490); !fault.Has(err, fault.Busy) {
+	if err := enter("w4", 490); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("more bytes than all may have: %v", err)
 	}
 	for _, f := range leave {
@@ -53,21 +53,21 @@ func TestGate(t *testing.T) {
 func TestAnswers(t *testing.T) {
 	a := &answers{limit: 100}
 	hold := func(asker string, n int) (func(), error) { return a.hold(asker, n) }
-	if _, err := hold("w1", 101); !fault.Has(err, fault.Busy) {
+	if _, err := hold("w1", 101); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("too large: %v", err)
 	}
 	first, err := hold("w1", 60) // a sender's first answer may use more than half of the limit
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := hold("w1", 1); !fault.Has(err, fault.Busy) {
+	if _, err := hold("w1", 1); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("a second one beyond half: %v", err)
 	}
 	second, err := hold("w2", 40)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := hold("w3", 1); !fault.Has(err, fault.Busy) {
+	if _, err := hold("w3", 1); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("beyond all: %v", err)
 	}
 	first()
@@ -83,7 +83,7 @@ func TestAnswers_AFewSmallOnesPassALargeOne(t *testing.T) {
 	if _, err := a.hold("w1", 7*smallAnswer); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := a.hold("w1", 11); !fault.Has(err, fault.Busy) {
+	if _, err := a.hold("w1", 11); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("not small: %v", err)
 	}
 	for held := 1; held <= minOpen; held++ {

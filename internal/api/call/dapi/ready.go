@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // daemons lists the names that a request's "basic_services" field may contain.
@@ -40,7 +40,7 @@ type Readiness struct {
 	Installed func(daemon string) bool // daemons that aren't installed needn't run; if nil, all count as installed
 	Embedded  []string                 // daemons that this process replaces; always ready
 	Local     bool                     // the installation has type "local", and so no wazuh-remoted
-	Release   *release.Current         // decides whether error 1017 is an internal error; may be nil
+	Release   *wazuhversion.Current    // decides whether error 1017 is an internal error; may be nil
 }
 
 // readiness caches the states of the daemons for a short time (readyFor), because
@@ -85,11 +85,11 @@ func (r *readiness) check(q *Request, here result.Origin) error {
 	if !here.Readable {
 		node = result.UnknownNode
 	}
-	err := fault.New(fault.DaemonsNotReady, map[string]any{
+	err := errcode.New(errcode.DaemonsNotReady, map[string]any{
 		"node_name": node, "not_ready_daemons": strings.Join(missing, ", "),
 	})
 	if r.Release.Get().IsNotReadyInternal() {
-		err.Class = fault.ClassInternal
+		err.Class = errcode.ClassInternal
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -113,7 +113,7 @@ func TestReplay_Errors(t *testing.T) {
 				r, undecodable := DecodeRequest(e.Request, 1<<20)
 				switch {
 				case undecodable != nil:
-					if e.Final != "dapi_err" || !fault.Has(err, fault.Unspecified) {
+					if e.Final != "dapi_err" || !errcode.Has(err, errcode.Unspecified) {
 						t.Errorf("got %s %v, recorded %s %s", answer, err, e.Final, e.Reply)
 					}
 				case err != nil:
@@ -142,7 +142,7 @@ func TestReplay_Errors(t *testing.T) {
 
 // When a node disconnects, Wazuh waits for 200 s or for ever. Testudo answers at once.
 func TestReplay_NodeGone(t *testing.T) {
-	want := []fault.Code{fault.UnknownNode, fault.NodeAbsent, fault.UnknownNode, fault.UnknownNode, 0}
+	want := []errcode.Code{errcode.UnknownNode, errcode.NodeAbsent, errcode.UnknownNode, errcode.UnknownNode, 0}
 	gone := map[int]bool{0: true, 1: true, 4: true} // indexes of the cases in which worker w4 disconnects before the request
 	for i, e := range recorded(t, "node-gone.jsonl") {
 		t.Run(fmt.Sprintf("%d %s %s", i, e.Node, e.function()), func(t *testing.T) {
@@ -161,9 +161,9 @@ func TestReplay_NodeGone(t *testing.T) {
 				if gone[i] && took > 0 || took > 4*time.Second {
 					t.Errorf("took %v", took)
 				}
-				var got fault.Code
+				var got errcode.Code
 				if err != nil {
-					got = fault.From(err).Code
+					got = errcode.From(err).Code
 				} else {
 					got = code(t, answer)
 				}
@@ -171,7 +171,7 @@ func TestReplay_NodeGone(t *testing.T) {
 					t.Errorf("got %s %v, want %d", answer, err, want[i])
 				}
 				if len(e.First) > 0 && e.First[0] == "err" {
-					if d := diffJSON(t, fault.From(err).JSON(), []byte(e.First[1])); d != "" {
+					if d := diffJSON(t, errcode.From(err).JSON(), []byte(e.First[1])); d != "" {
 						t.Errorf("(-recorded +ours)\n%s", d)
 					}
 				}

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -83,7 +83,7 @@ var fields = map[string]func(r *Request, value json.RawMessage) error{
 }
 
 // DecodeRequest decodes a request of at most limit bytes. The result shares memory with
-// data, which the caller must not modify afterwards. The error is a *fault.Error that
+// data, which the caller must not modify afterwards. The error is a *errcode.Error that
 // is safe to return to the request's sender.
 func DecodeRequest(data []byte, limit int) (*Request, error) {
 	object, err := result.ReadObject(data, result.Limits{Bytes: limit, Depth: maxDepth})
@@ -114,13 +114,13 @@ func DecodeRequest(data []byte, limit int) (*Request, error) {
 }
 
 // badRequest returns error 1000 with a formatted reason.
-func badRequest(format string, args ...any) *fault.Error {
-	return fault.New(fault.Unspecified, fmt.Sprintf(format, args...))
+func badRequest(format string, args ...any) *errcode.Error {
+	return errcode.New(errcode.Unspecified, fmt.Sprintf(format, args...))
 }
 
-func undecodable(err error) *fault.Error {
-	reason := strings.ReplaceAll(err.Error(), fault.New(fault.Unspecified, "result: ").Error(), "")
-	return fault.Wrap(fault.Unspecified, reason, err)
+func undecodable(err error) *errcode.Error {
+	reason := strings.ReplaceAll(err.Error(), errcode.New(errcode.Unspecified, "result: ").Error(), "")
+	return errcode.Wrap(errcode.Unspecified, reason, err)
 }
 
 func readArgs(r *Request, v json.RawMessage) (err error) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const anyFunction = `"f": {"__callable__": {"__name__": "get_agents", "__module__": "wazuh.agent", "__qualname__": "get_agents", "__type__": "function"}}`
@@ -121,13 +121,13 @@ func manyMembers(n int) string {
 func TestDecodeRequest_Hostile(t *testing.T) {
 	for name, text := range hostile {
 		r, err := DecodeRequest([]byte(text), 1<<20)
-		if !fault.Has(err, fault.Unspecified) {
+		if !errcode.Has(err, errcode.Unspecified) {
 			t.Errorf("%s: %+v, %v", name, r, err)
 		} else if len(err.Error()) > 1000 {
 			t.Errorf("%s: an error of %d bytes", name, len(err.Error()))
 		}
 	}
-	if _, err := DecodeRequest([]byte(`{`+anyFunction+`}`), 20); !fault.Has(err, fault.Unspecified) {
+	if _, err := DecodeRequest([]byte(`{`+anyFunction+`}`), 20); !errcode.Has(err, errcode.Unspecified) {
 		t.Errorf("too many bytes: %v", err)
 	}
 }
@@ -144,7 +144,7 @@ func FuzzDecodeRequest(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte) {
 		r, err := DecodeRequest(data, 1<<16)
 		if err != nil {
-			if !fault.Has(err, fault.Unspecified) {
+			if !errcode.Has(err, errcode.Unspecified) {
 				t.Fatalf("%v", err)
 			}
 			return

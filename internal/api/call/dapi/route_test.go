@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestRoute(t *testing.T) {
@@ -90,7 +90,7 @@ func TestRequest_ReachesTheRightNode(t *testing.T) {
 			}
 			want := `{"node":"` + c.want + `","cluster":"wazuh","type":"` + map[bool]string{true: "master", false: "worker"}[c.want == "m3"] + `"}`
 			if c.want == "1000" {
-				if got := code(t, answer); got != fault.Unspecified {
+				if got := code(t, answer); got != errcode.Unspecified {
 					t.Errorf("%s: got %s", name, answer)
 				}
 			} else if got := items(t, answer); got != want {
@@ -105,7 +105,7 @@ func TestForward_UnknownNode(t *testing.T) {
 		w := newWorld(t, nil)
 		for _, node := range []string{"w9", "m3", ""} {
 			_, err := w.AskNode(t.Context(), "7", node, ask{function: "wazuh.cluster.get_node_wrapper"}.JSON())
-			if e := fault.From(err); !fault.Has(err, fault.UnknownNode) || e.Extra != nil || e.Class != fault.ClassCluster {
+			if e := errcode.From(err); !errcode.Has(err, errcode.UnknownNode) || e.Extra != nil || e.Class != errcode.ClassCluster {
 				t.Errorf("%q: %v", node, err)
 			}
 		}
@@ -116,7 +116,7 @@ func TestWorker_WithoutAMaster(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		alone := NewWorker(Config{Node: "w3"}, functions(t))
 		defer alone.Close()
-		if _, err := alone.Ask(t.Context(), "7", ask{function: "test.sleep"}.JSON()); !fault.Has(err, fault.NotConnected) {
+		if _, err := alone.Ask(t.Context(), "7", ask{function: "test.sleep"}.JSON()); !errcode.Has(err, errcode.NotConnected) {
 			t.Errorf("got %v", err)
 		}
 	})
@@ -132,12 +132,12 @@ func TestUndecodable(t *testing.T) {
 		_, onMaster := w.Ask(t.Context(), "7", []byte("{"))
 		_, onWorker := w3.Ask(t.Context(), "7", []byte("{"))
 		for where, err := range map[string]error{"master": onMaster, "worker": onWorker} {
-			if !fault.Has(err, fault.Unspecified) {
+			if !errcode.Has(err, errcode.Unspecified) {
 				t.Errorf("%s: %v", where, err)
 			}
 		}
 		answer := mustAskNode(t, w, "w3", []byte("{"))
-		if o := read(t, answer); o.Err == nil || o.Err.Code != fault.Unspecified || o.Result != result.Result(nil) {
+		if o := read(t, answer); o.Err == nil || o.Err.Code != errcode.Unspecified || o.Result != result.Result(nil) {
 			t.Errorf("forwarded: %s", answer)
 		}
 	})

@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -23,7 +23,7 @@ func (e *engine) run(ctx context.Context, j *job) result.Outcome {
 	dropStar(j.Request)
 	f := e.registry.find(j.Function)
 	if f == nil && e.cfg.Fallback == nil {
-		return e.failed(j.Request, fault.New(fault.Unspecified, "the function "+j.Function.Key()+" is not there on this node"))
+		return e.failed(j.Request, errcode.New(errcode.Unspecified, "the function "+j.Function.Key()+" is not there on this node"))
 	}
 	mayYield := f != nil && f.Yields != nil && e.cfg.Fallback != nil && !j.unreachable
 	if mayYield && f.Yields() {
@@ -75,7 +75,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 	if j.Wait {
 		ctx, cancel = context.WithCancel(ctx)
 	} else {
-		ctx, cancel = context.WithTimeoutCause(ctx, j.Timeout, fault.New(fault.APITimeout, nil))
+		ctx, cancel = context.WithTimeoutCause(ctx, j.Timeout, errcode.New(errcode.APITimeout, nil))
 	}
 	defer cancel()
 	done := make(chan result.Outcome, 1)
@@ -140,7 +140,7 @@ func (e *engine) call(ctx context.Context, j *job, f *Function, c *Call) (o resu
 		return e.failed(j.Request, causeOf(ctx, err))
 	}
 	if r == nil {
-		return e.failed(j.Request, fault.New(fault.Unspecified, "the function returned no result"))
+		return e.failed(j.Request, errcode.New(errcode.Unspecified, "the function returned no result"))
 	}
 	e.maskOwn(j.Request, r)
 	return result.Outcome{Result: r}

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Each way in which a function can end produces the right answer and log line.
@@ -21,30 +21,30 @@ func TestRun_Ends(t *testing.T) {
 	white := `, "rbac_permissions": {"rbac_mode": "white", "agent:read": {"agent:id:001": "allow"}}, "current_user": "ann"`
 	for name, c := range map[string]struct {
 		ask   ask
-		code  fault.Code
-		class fault.Class
+		code  errcode.Code
+		class errcode.Class
 		text  string // expected text in dapi_errors
 		log   string // expected text in the log; "" for no error line
 	}{
-		"a panic":              {ask{function: "test.panic"}, 1000, fault.ClassInternal, seeLog, "a function panicked"},
-		"nothing":              {ask{function: "test.nothing"}, 1000, fault.ClassInternal, "Wazuh Internal Error: the function returned no result", ""},
-		"unnumbered error":     {ask{function: "test.plain_error"}, 1000, fault.ClassInternal, seeLog, "/some/path is missing"},
-		"unknown argument":     {ask{function: "wazuh.agent.create_group", args: `{"group_id": "a", "x": 1}`}, 1000, fault.ClassInternal, seeLog, "unknown argument"},
-		"no argument":          {ask{function: "wazuh.agent.create_group"}, 1000, fault.ClassInternal, seeLog, "is missing"},
+		"a panic":              {ask{function: "test.panic"}, 1000, errcode.ClassInternal, seeLog, "a function panicked"},
+		"nothing":              {ask{function: "test.nothing"}, 1000, errcode.ClassInternal, "Wazuh Internal Error: the function returned no result", ""},
+		"unnumbered error":     {ask{function: "test.plain_error"}, 1000, errcode.ClassInternal, seeLog, "/some/path is missing"},
+		"unknown argument":     {ask{function: "wazuh.agent.create_group", args: `{"group_id": "a", "x": 1}`}, 1000, errcode.ClassInternal, seeLog, "unknown argument"},
+		"no argument":          {ask{function: "wazuh.agent.create_group"}, 1000, errcode.ClassInternal, seeLog, "is missing"},
 		"null for an argument": {ask{function: "wazuh.agent.create_group", args: `{"group_id": null}`}, 0, "", "", ""},
-		"a name in capitals":   {ask{function: "wazuh.agent.create_group", args: `{"GROUP_ID": "a"}`}, 1000, fault.ClassInternal, seeLog, "unknown argument"},
-		"wrong type":           {ask{function: "wazuh.agent.create_group", args: `{"group_id": ["secret"]}`}, 1000, fault.ClassInternal, seeLog, "wrong type"},
-		"too late":             {ask{function: "test.sleep", args: `{"seconds": 11}`}, fault.APITimeout, fault.ClassInternal, "Timeout executing API request", ""},
+		"a name in capitals":   {ask{function: "wazuh.agent.create_group", args: `{"GROUP_ID": "a"}`}, 1000, errcode.ClassInternal, seeLog, "unknown argument"},
+		"wrong type":           {ask{function: "wazuh.agent.create_group", args: `{"group_id": ["secret"]}`}, 1000, errcode.ClassInternal, seeLog, "wrong type"},
+		"too late":             {ask{function: "test.sleep", args: `{"seconds": 11}`}, errcode.APITimeout, errcode.ClassInternal, "Timeout executing API request", ""},
 		"not too late":         {ask{function: "test.sleep", args: `{"seconds": 11}`, extra: `, "api_timeout": 12`}, 0, "", "", ""},
 		"timeout below 10 s":   {ask{function: "test.sleep", args: `{"seconds": 9}`, extra: `, "api_timeout": 1`}, 0, "", "", ""},
 		"waited for":           {ask{function: "test.sleep", args: `{"seconds": 190}`, extra: `, "wait_for_complete": true`}, 0, "", "", ""},
-		"ignores deadline":     {ask{function: "test.stuck", args: `{"seconds": 50}`}, fault.APITimeout, fault.ClassInternal, "Timeout executing API request", ""},
+		"ignores deadline":     {ask{function: "test.stuck", args: `{"seconds": 50}`}, errcode.APITimeout, errcode.ClassInternal, "Timeout executing API request", ""},
 		"all agents":           {ask{function: restart, args: `{"agent_list": "*"}`}, 0, "", "", ""},
-		"not there":            {ask{function: "wazuh.agent.nope"}, 1000, fault.ClassInternal, "Wazuh Internal Error: the function wazuh.agent.nope is not there on this node", ""},
-		"no daemon":            {ask{function: restart, extra: `, "basic_services": ["x"]`}, 1000, fault.ClassInternal, seeLog, "unknown daemon"},
+		"not there":            {ask{function: "wazuh.agent.nope"}, 1000, errcode.ClassInternal, "Wazuh Internal Error: the function wazuh.agent.nope is not there on this node", ""},
+		"no daemon":            {ask{function: restart, extra: `, "basic_services": ["x"]`}, 1000, errcode.ClassInternal, seeLog, "unknown daemon"},
 		"permitted":            {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:001"}`, extra: white}, 0, "", "", ""},
 		"not permitted": {ask{function: "test.may", args: `{"action": "agent:read", "resource": "agent:id:002"}`, extra: white},
-			fault.PermissionDenied, fault.ClassPermission, "Permission denied: Resource type: agent:id", ""},
+			errcode.PermissionDenied, errcode.ClassPermission, "Permission denied: Resource type: agent:id", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {
@@ -133,8 +133,8 @@ func TestReadiness(t *testing.T) {
 			}
 			continue
 		}
-		var e *fault.Error
-		if !errors.As(err, &e) || e.Code != fault.DaemonsNotReady || e.Message() != `Some Wazuh daemons are not ready yet in node "m3" (`+c.want+")" {
+		var e *errcode.Error
+		if !errors.As(err, &e) || e.Code != errcode.DaemonsNotReady || e.Message() != `Some Wazuh daemons are not ready yet in node "m3" (`+c.want+")" {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -147,7 +147,7 @@ func TestReadiness_CacheExpires(t *testing.T) {
 		w := newWorld(t, func(c *Config) { c.Ready.Daemons = states })
 		request := ask{function: restart}.JSON()
 		answer, err := w.Ask(t.Context(), "7", request)
-		if got := code(t, mustAsk(t, answer, err)); got != fault.DaemonsNotReady {
+		if got := code(t, mustAsk(t, answer, err)); got != errcode.DaemonsNotReady {
 			t.Errorf("got %s", answer)
 		}
 		delete(states, "wazuh-db")
@@ -174,11 +174,11 @@ func TestFallback(t *testing.T) {
 		"has it": {func(context.Context, []byte) ([]byte, error) {
 			return []byte(`{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"a": 1}}}}`), nil
 		}, `{"a": 1}`},
-		"fails":           {func(context.Context, []byte) ([]byte, error) { return nil, fault.New(fault.SocketIO, nil) }, "1014"},
+		"fails":           {func(context.Context, []byte) ([]byte, error) { return nil, errcode.New(errcode.SocketIO, nil) }, "1014"},
 		"gives nonsense":  {func(context.Context, []byte) ([]byte, error) { return []byte("nonsense"), nil }, "3036"},
 		"gives no result": {func(context.Context, []byte) ([]byte, error) { return []byte("{}"), nil }, "1000"},
 		"raises": {func(context.Context, []byte) ([]byte, error) {
-			return fault.New(fault.DatabaseRead, "why").JSON(), nil
+			return errcode.New(errcode.DatabaseRead, "why").JSON(), nil
 		}, "2007"},
 		"does not come back": {func(ctx context.Context, _ []byte) ([]byte, error) { <-ctx.Done(); return nil, ctx.Err() }, "3021"},
 	} {

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/call/redact"
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file hides secrets from users who may read a node's configuration but not change it
@@ -40,14 +40,14 @@ func hidesSecrets(r *Request, node string) bool {
 
 // refuseMasks returns an error if r uploads a masked configuration to a Wazuh node, which
 // would store the asterisks.
-func (l *link) refuseMasks(r *Request) *fault.Error {
+func (l *link) refuseMasks(r *Request) *errcode.Error {
 	argument := map[string]string{"wazuh.manager.update_ossec_conf": "new_conf", "wazuh.agent.upload_group_file": "file_data"}[r.Function.Key()]
 	var text string
 	if argument == "" || !slices.Contains([]string{l.peer(), masterName}, l.answeringNode(r)) ||
 		json.Unmarshal(r.Args.Get(argument), &text) != nil || !redact.HasMask(text) {
 		return nil //nolint:nilerr // the peer reports an argument that isn't a string
 	}
-	return fault.New(fault.InvalidConfig, "a Wazuh node would store "+redact.Mask+" as a credential; write the credentials instead")
+	return errcode.New(errcode.InvalidConfig, "a Wazuh node would store "+redact.Mask+" as a credential; write the credentials instead")
 }
 
 // maskOwn masks the secrets in a result of this node, unless the user may change the

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -55,7 +55,7 @@ func (l *link) handleRequest(_ context.Context, _ *session.Session, payload []by
 		return session.Reply{}, errors.New("id and request expected")
 	}
 	err := l.accept(string(id), request, 0, nil)
-	if fault.Has(err, fault.Busy) && l.refuse(string(id), err) {
+	if errcode.Has(err, errcode.Busy) && l.refuse(string(id), err) {
 		err = nil
 	}
 	return session.OK(textQueued), err
@@ -91,7 +91,7 @@ func (l *link) handleEnd(_ context.Context, _ *session.Session, payload []byte) 
 	return session.OK("Thanks"), nil
 }
 
-// accept starts serving a request from the peer, or returns fault.Busy. It copies
+// accept starts serving a request from the peer, or returns errcode.Busy. It copies
 // payload, because the session reuses that buffer. The parameter "first" is nil if the
 // peer is a Wazuh 4.7.5 node.
 func (l *link) accept(id string, payload []byte, left time.Duration, first *firstReply) error {
@@ -120,7 +120,7 @@ func (l *link) serve(ctx context.Context, id string, request []byte, left time.D
 	defer cancel(nil)
 	if left > 0 {
 		var stop context.CancelFunc
-		work, stop = context.WithTimeoutCause(work, left, fault.New(fault.APITimeout, nil))
+		work, stop = context.WithTimeoutCause(work, left, errcode.New(errcode.APITimeout, nil))
 		defer stop()
 	}
 	if first != nil {
@@ -181,7 +181,7 @@ func (l *link) reply(ctx context.Context, id string, data session.Pieces, err er
 const cmdNewString = "new_str"
 
 func (l *link) replyError(ctx context.Context, id string, err error) {
-	payload := append([]byte(id+" "), fault.From(err).JSON()...)
+	payload := append([]byte(id+" "), errcode.From(err).JSON()...)
 	if _, err := l.s.Request(ctx, cmdError, payload); err != nil && ctx.Err() == nil {
 		l.e.cfg.Log.Debug("Error sending a DAPI error", "to", logging.Cut(l.peer()), "error", logging.Cut(err.Error()))
 	}

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -71,7 +71,7 @@ func TestFirstReply_Busy(t *testing.T) {
 			w := newWorld(t, func(c *Config) { c.Queue.OpenBytes = 1000 })
 			far, _ := w.fakeTestudoWorker(features...)
 			request := append([]byte("7 60000 "), strings.Repeat("x", 1000)...)
-			if _, err := far.Request(t.Context(), "t_dapi", request); !fault.Has(err, fault.Busy) {
+			if _, err := far.Request(t.Context(), "t_dapi", request); !errcode.Has(err, errcode.Busy) {
 				t.Errorf("%v: %v", features, err)
 			}
 		})

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // actionAddAgent is the RBAC action required to enrol an agent.
@@ -75,7 +75,7 @@ func (e *engine) mustSettle(f *Function, o result.Outcome) bool {
 // fails. written lists the paths that the function has changed.
 func (e *engine) settle(ctx context.Context, j *job, o result.Outcome, written []string) result.Outcome {
 	err := e.cfg.Settle(ctx, written...)
-	if err == nil || len(written) == 0 && fault.Has(err, fault.NotReplicated) { // a failed replication only fails a request that wrote a file
+	if err == nil || len(written) == 0 && errcode.Has(err, errcode.NotReplicated) { // a failed replication only fails a request that wrote a file
 		return o
 	}
 	return e.failed(j.Request, causeOf(ctx, err))

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 )
 
@@ -30,24 +30,24 @@ func electedMaster(t *testing.T, action string, settle func(context.Context, ...
 }
 
 func TestSettle(t *testing.T) {
-	exists, heldBack := fault.New(fault.UploadExists, nil), fault.New(fault.NotReplicated, nil)
+	exists, heldBack := errcode.New(errcode.UploadExists, nil), errcode.New(errcode.NotReplicated, nil)
 	tests := []struct {
 		name, action, wrote string
 		err, settleErr      error
-		want                fault.Code
+		want                errcode.Code
 		settled             string // the arguments of Settle; "" if it isn't called
 	}{
 		{"a read", "rules:read", "", nil, ledger.ErrDeposed, 0, ""},
 		{"an upload", "rules:update", "a", nil, nil, 0, "[a]"},
-		{"an upload that is held back", "rules:update", "a", nil, heldBack, fault.NotReplicated, "[a]"},
-		{"an upload at a deposed master", "rules:update", "a", nil, ledger.ErrDeposed, fault.MasterChanged, "[a]"},
-		{"a refusal", "rules:update", "", exists, nil, fault.UploadExists, "[]"},
-		{"a refusal by a deposed master", "rules:update", "", exists, ledger.ErrDeposed, fault.MasterChanged, "[]"},
+		{"an upload that is held back", "rules:update", "a", nil, heldBack, errcode.NotReplicated, "[a]"},
+		{"an upload at a deposed master", "rules:update", "a", nil, ledger.ErrDeposed, errcode.MasterChanged, "[a]"},
+		{"a refusal", "rules:update", "", exists, nil, errcode.UploadExists, "[]"},
+		{"a refusal by a deposed master", "rules:update", "", exists, ledger.ErrDeposed, errcode.MasterChanged, "[]"},
 		{"a change while other files are stuck", "security:create", "", nil, heldBack, 0, "[]"},
 		{"an enrolment", "agent:create", "", nil, ledger.ErrDeposed, 0, ""},
-		{"a failed enrolment", "agent:create", "", fault.New(fault.RegisterFailed, nil), ledger.ErrDeposed, fault.MasterChanged, "[]"},
-		{"a store's own error", "", "", fmt.Errorf("store: %w", ledger.ErrDeposed), nil, fault.MasterChanged, ""},
-		{"a store's error under a number", "", "", fault.Wrap(fault.DatabaseRefused, nil, ledger.ErrDeposed), nil, fault.MasterChanged, ""},
+		{"a failed enrolment", "agent:create", "", errcode.New(errcode.RegisterFailed, nil), ledger.ErrDeposed, errcode.MasterChanged, "[]"},
+		{"a store's own error", "", "", fmt.Errorf("store: %w", ledger.ErrDeposed), nil, errcode.MasterChanged, ""},
+		{"a store's error under a number", "", "", errcode.Wrap(errcode.DatabaseRefused, nil, ledger.ErrDeposed), nil, errcode.MasterChanged, ""},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -98,7 +98,7 @@ func TestSettle_TermEndsDuringARequest(t *testing.T) {
 			m.Close()
 		}()
 		answer, err := m.Ask(t.Context(), "1", ask{function: "test.f", requestType: LocalMaster}.JSON())
-		if got := code(t, mustAsk(t, answer, err)); got != fault.MasterChanged {
+		if got := code(t, mustAsk(t, answer, err)); got != errcode.MasterChanged {
 			t.Errorf("got error %d", got)
 		}
 	})

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -161,7 +161,7 @@ func (e *engine) recordReceived(id, asker string, r *Request) *Record {
 func (e *engine) recordAnswered(ctx context.Context, j *job, answer reply) {
 	r := j.record
 	r.Took, r.Bytes = time.Since(r.Began), answer.size()
-	r.Gone = ctx.Err() != nil && !fault.Has(context.Cause(ctx), fault.APITimeout)
+	r.Gone = ctx.Err() != nil && !errcode.Has(context.Cause(ctx), errcode.APITimeout)
 	label := "other" // a peer's arbitrary function names must not become metric labels
 	if e.registry.find(j.Function) != nil {
 		label = r.Function
@@ -182,19 +182,19 @@ func (e *engine) recordAnswered(ctx context.Context, j *job, answer reply) {
 func (e *engine) recordRelayed(r *Record, answer reply, err error) {
 	r.Took, r.Bytes = time.Since(r.Began), answer.raw.Len()
 	r.Hops[0].Took = r.Took
-	var failure *fault.Error
+	var failure *errcode.Error
 	if err != nil {
-		failure = fault.From(err)
+		failure = errcode.From(err)
 	}
 	e.publish(r, "relayed", failure)
 }
 
 // publish adds a finished request to Status.Last and to the metrics.
-func (e *engine) publish(r *Record, label string, failure *fault.Error) {
+func (e *engine) publish(r *Record, label string, failure *errcode.Error) {
 	outcome := "ok"
 	if failure != nil {
 		r.Code, outcome = int(failure.Code), "error"
-		if failure.Code == fault.Busy {
+		if failure.Code == errcode.Busy {
 			outcome = "busy"
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -165,7 +165,7 @@ func items(t *testing.T, data []byte) string {
 }
 
 // code returns the error number of an answer, or 0 for a result.
-func code(t *testing.T, data []byte) fault.Code {
+func code(t *testing.T, data []byte) errcode.Code {
 	t.Helper()
 	if o := read(t, data); o.Err != nil {
 		return o.Err.Code

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // clientCall is the state of one Client.Call, which reads the connection until the
@@ -85,7 +85,7 @@ func (w *clientCall) read() (wire.Frame, error) {
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return wire.Frame{}, err
 		case !now.Before(w.due):
-			return wire.Frame{}, fault.New(fault.RequestTimeout, w.command)
+			return wire.Frame{}, errcode.New(errcode.RequestTimeout, w.command)
 		case now.Before(w.nextEcho): // neither deadline has passed, so the read timed out within a frame
 			return wire.Frame{}, err
 		}
@@ -121,7 +121,7 @@ func (w *clientCall) reply(f wire.Frame) {
 	w.replied = true
 	switch {
 	case f.Command == nameErr:
-		w.finish(nil, fault.Parse(f.Payload))
+		w.finish(nil, errcode.Parse(f.Payload))
 	case w.deferred:
 	case string(f.Payload) == textRelayed:
 		w.deferred, w.due = true, w.began.Add(w.c.o.ResultTime)
@@ -155,13 +155,13 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 		w.finish(splitError(f.Payload))
 		return session.OK("Response received"), nil
 	case cmdAPIError:
-		w.finish(nil, fault.Parse(f.Payload))
+		w.finish(nil, errcode.Parse(f.Payload))
 		return session.OK("Response received"), nil
 	case nameOK:
 		w.finish(f.Payload, nil)
 		return session.OK("Sendsync response received"), nil
 	case nameErr:
-		w.finish(nil, fault.Parse(f.Payload))
+		w.finish(nil, errcode.Parse(f.Payload))
 		return session.OK("Error response received"), nil
 	case "echo":
 		return session.OK(f.Payload), nil
@@ -170,7 +170,7 @@ func (w *clientCall) request(f wire.Frame) (session.Reply, error) {
 }
 
 // finish completes the call. Only the first result counts.
-func (w *clientCall) finish(result []byte, err *fault.Error) {
+func (w *clientCall) finish(result []byte, err *errcode.Error) {
 	if w.done || !w.deferred && !w.replied {
 		return // already finished, or a stale result that arrived before the node replied to our request
 	}
@@ -181,9 +181,9 @@ func (w *clientCall) finish(result []byte, err *fault.Error) {
 }
 
 // splitError returns data as an error if it is error JSON, and as a result otherwise.
-func splitError(data []byte) ([]byte, *fault.Error) {
+func splitError(data []byte) ([]byte, *errcode.Error) {
 	if bytes.HasPrefix(bytes.TrimLeft(data, " \t\r\n"), []byte(`{"__wazuh_exception__"`)) {
-		return nil, fault.Parse(data)
+		return nil, errcode.Parse(data)
 	}
 	return data, nil
 }

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // ClientOptions sets a client's timeouts and limits. Zero values select the defaults.
@@ -62,11 +62,11 @@ func Dial(ctx context.Context, path string, o ClientOptions) (*Client, error) {
 	switch {
 	case err == nil:
 	case errors.Is(err, os.ErrNotExist), errors.Is(err, syscall.ECONNREFUSED):
-		return nil, fault.Wrap(fault.NotRunning, nil, err)
+		return nil, errcode.Wrap(errcode.NotRunning, nil, err)
 	case errors.Is(err, syscall.ENOMEM), errors.Is(err, syscall.ENOBUFS):
-		return nil, fault.Wrap(fault.TemporaryUnusable, nil, err)
+		return nil, errcode.Wrap(errcode.TemporaryUnusable, nil, err)
 	default:
-		return nil, fault.Wrap(fault.DistributedAPI, nil, err)
+		return nil, errcode.Wrap(errcode.DistributedAPI, nil, err)
 	}
 	return newClient(conn, o), nil
 }
@@ -138,7 +138,7 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	}
 	defer c.endTurn()
 	if c.closed.Load() {
-		return nil, fault.Wrap(fault.DistributedAPI, nil, net.ErrClosed)
+		return nil, errcode.Wrap(errcode.DistributedAPI, nil, net.ErrClosed)
 	}
 	if ctx.Done() != nil { // a cancelled call would leave an unread reply, so close the connection
 		defer context.AfterFunc(ctx, func() { c.Close() })()
@@ -155,10 +155,10 @@ func (c *Client) Call(ctx context.Context, command string, payload []byte) ([]by
 	if ctx.Err() != nil {
 		return nil, contextError(ctx, command)
 	}
-	if _, ok := errors.AsType[*fault.Error](err); ok {
+	if _, ok := errors.AsType[*errcode.Error](err); ok {
 		return nil, err
 	}
-	return nil, fault.Wrap(fault.DistributedAPI, nil, err)
+	return nil, errcode.Wrap(errcode.DistributedAPI, nil, err)
 }
 
 // contextError returns the error for a call whose context has ended.
@@ -166,5 +166,5 @@ func contextError(ctx context.Context, command string) error {
 	if cause := context.Cause(ctx); !errors.Is(cause, context.DeadlineExceeded) {
 		return fmt.Errorf("%s: %w", command, cause)
 	}
-	return fault.Wrap(fault.RequestTimeout, command, ctx.Err())
+	return errcode.Wrap(errcode.RequestTimeout, command, ctx.Err())
 }

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
 )
@@ -76,7 +76,7 @@ func TestCall_GivesUp(t *testing.T) {
 					p.Reply(cmdEcho, "ok-m", "keepalive")
 				}
 				o := <-done
-				if !fault.Has(o.err, fault.RequestTimeout) || time.Since(began) != tc.after {
+				if !errcode.Has(o.err, errcode.RequestTimeout) || time.Since(began) != tc.after {
 					t.Errorf("after %v: %v", time.Since(began), o.err)
 				}
 				p.WantClosed()
@@ -93,28 +93,28 @@ func TestCall_Ends(t *testing.T) {
 		check   func(err error) bool
 	}{
 		{"node closes", GetNodes, func(p *peertest.Peer, _ func()) { p.Close() },
-			func(err error) bool { return fault.Has(err, fault.DistributedAPI) && errors.Is(err, io.EOF) }},
+			func(err error) bool { return errcode.Has(err, errcode.DistributedAPI) && errors.Is(err, io.EOF) }},
 		{"node closes before the result", cmdDAPI, func(p *peertest.Peer, _ func()) {
 			p.Send(p.Last, "ok", textQueued)
 			p.Close()
-		}, func(err error) bool { return fault.Has(err, fault.DistributedAPI) }},
+		}, func(err error) bool { return errcode.Has(err, errcode.DistributedAPI) }},
 		{"caller gives up", cmdDAPI, func(_ *peertest.Peer, cancel func()) { cancel() },
 			func(err error) bool { return errors.Is(err, context.Canceled) }},
 		{"half a frame", cmdDAPI, func(p *peertest.Peer, _ func()) { p.Raw([]byte{1, 2}) },
 			func(err error) bool {
-				return fault.Has(err, fault.DistributedAPI) && errors.Is(err, os.ErrDeadlineExceeded)
+				return errcode.Has(err, errcode.DistributedAPI) && errors.Is(err, os.ErrDeadlineExceeded)
 			}},
 		{"error before the result", cmdDAPI, func(p *peertest.Peer, _ func()) {
-			p.Send(p.Last, "err", string(fault.New(fault.NotConnected, nil).JSON()))
-		}, func(err error) bool { return fault.Has(err, fault.NotConnected) }},
+			p.Send(p.Last, "err", string(errcode.New(errcode.NotConnected, nil).JSON()))
+		}, func(err error) bool { return errcode.Has(err, errcode.NotConnected) }},
 		{"error instead of the result", cmdDAPI, func(p *peertest.Peer, _ func()) {
 			p.Send(p.Last, "ok", textQueued)
 			p.Send(1, cmdAPIError, "'rbac_mode'")
-		}, func(err error) bool { return fault.Has(err, fault.RemoteText) }},
+		}, func(err error) bool { return errcode.Has(err, errcode.RemoteText) }},
 		{"error as result", GetNodes, func(p *peertest.Peer, _ func()) {
 			p.Send(p.Last, "ok", textRelayed)
-			p.Send(1, cmdControlResult, string(fault.New(fault.NodeAbsent, nil).JSON()))
-		}, func(err error) bool { return fault.Has(err, fault.NodeAbsent) }},
+			p.Send(1, cmdControlResult, string(errcode.New(errcode.NodeAbsent, nil).JSON()))
+		}, func(err error) bool { return errcode.Has(err, errcode.NodeAbsent) }},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestCall_Serialised(t *testing.T) {
 		}
 		calling.Wait()
 		_ = c.Close()
-		if _, err := c.Call(t.Context(), cmdConfig, nil); !fault.Has(err, fault.DistributedAPI) {
+		if _, err := c.Call(t.Context(), cmdConfig, nil); !errcode.Has(err, errcode.DistributedAPI) {
 			t.Errorf("%v after Close", err)
 		}
 	})

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Commands holds a node's handlers for the commands of the local socket. If a handler
@@ -93,5 +93,5 @@ const (
 
 // errBusy returns the error for a client that has too many open requests.
 func errBusy() error {
-	return fault.New(fault.Busy, "requests of this client")
+	return errcode.New(errcode.Busy, "requests of this client")
 }

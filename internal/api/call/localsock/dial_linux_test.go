@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // fullSocket returns a socket whose listen backlog is full, and a function that accepts
@@ -50,7 +50,7 @@ func TestDial_QueueFull(t *testing.T) {
 	path, accept := fullSocket(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if _, err := Dial(ctx, path, ClientOptions{}); !fault.Has(err, fault.DistributedAPI) || !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := Dial(ctx, path, ClientOptions{}); !errcode.Has(err, errcode.DistributedAPI) || !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("%v", err)
 	}
 	accept()
@@ -69,7 +69,7 @@ func TestDial_Refused(t *testing.T) {
 	}
 	ln.SetUnlinkOnClose(false)
 	_ = ln.Close()
-	if _, err := Dial(t.Context(), dead, ClientOptions{}); !fault.Has(err, fault.NotRunning) {
+	if _, err := Dial(t.Context(), dead, ClientOptions{}); !errcode.Has(err, errcode.NotRunning) {
 		t.Errorf("nobody listens: %v", err)
 	}
 	file := socketPath(t) + "x"

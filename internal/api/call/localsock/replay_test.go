@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -60,7 +60,7 @@ func (r recorded) result() (data string, err error) {
 		case m.Command == nameErr && i > 0 && r.messages[0].Counter != m.Counter:
 			return "", session.PlainError(m.Text) // the daemon that was asked through "sendsync" failed
 		case m.Command == nameErr:
-			return "", fault.Parse([]byte(m.Text))
+			return "", errcode.Parse([]byte(m.Text))
 		case m.Command == nameOK, m.Command == cmdControlResult:
 			data = m.Text
 		}
@@ -190,7 +190,7 @@ func TestRecording_NodeToOurClient(t *testing.T) {
 		r.playNode(t, conn)
 		got := <-done
 		want, wantErr := r.result()
-		raised, ok := errors.AsType[*fault.Error](got.err)
+		raised, ok := errors.AsType[*errcode.Error](got.err)
 		switch {
 		case strings.HasPrefix(want, `{"__wazuh_exception__"`):
 			if !ok || string(raised.JSON()) != want {

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // pending is a request of ours whose reply hasn't arrived yet.
@@ -79,11 +79,11 @@ func (l *link) await(ctx context.Context, requests ...pending) (payload []byte, 
 				return nil, fmt.Errorf("%s: %w", p.command, net.ErrClosed)
 			}
 			if f.Command == nameErr {
-				return nil, &session.RemoteError{Command: p.command, Fault: fault.Parse(f.Payload)}
+				return nil, &session.RemoteError{Command: p.command, Fault: errcode.Parse(f.Payload)}
 			}
 			payload = f.Payload
 		case <-timeout.C:
-			return nil, fault.New(fault.RequestTimeout, p.command)
+			return nil, errcode.New(errcode.RequestTimeout, p.command)
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}

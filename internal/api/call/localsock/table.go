@@ -10,7 +10,7 @@ import (
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // route is the handler of one command.
@@ -110,7 +110,7 @@ func (c *conn) relay(f wire.Frame, ask operator.Handler) {
 			return
 		}
 		if err != nil {
-			data = fault.From(err).JSON() // the client turns this back into an error (docs/internals/local-socket.md#writing-a-client)
+			data = errcode.From(err).JSON() // the client turns this back into an error (docs/internals/local-socket.md#writing-a-client)
 		}
 		c.deliver(cmdControlResult, data)
 	})
@@ -159,7 +159,7 @@ func (h *Commands) unknownNode(c *conn, f wire.Frame, node string) bool {
 	if known := h.Known; known == nil || known(node) {
 		return false
 	}
-	c.result(f, nil, fault.New(fault.UnknownNode, nil))
+	c.result(f, nil, errcode.New(errcode.UnknownNode, nil))
 	return true
 }
 
@@ -189,7 +189,7 @@ func plain(err error) string {
 	if text, ok := errors.AsType[session.PlainError](err); ok {
 		return string(text)
 	}
-	return fault.From(err).Error()
+	return errcode.From(err).Error()
 }
 
 // sendFile rejects the send_file command, which doesn't work in Wazuh either: it never
@@ -203,7 +203,7 @@ func (h *Commands) sendFile(c *conn, f wire.Frame) {
 	if h.refuseIfNoMaster(c, f) || h.unknownNode(c, f, string(node)) {
 		return
 	}
-	c.result(f, nil, fault.New(fault.SendRequest, "files are not sent for local programs"))
+	c.result(f, nil, errcode.New(errcode.SendRequest, "files are not sent for local programs"))
 }
 
 func longString(c *conn, f wire.Frame) {

@@ -13,7 +13,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // maxLimit is the largest value allowed for the limit argument.
@@ -71,7 +71,7 @@ type Request struct {
 // Request validates the arguments and converts them to a [Request]. If they don't
 // include a limit, it uses the given one, where 0 means unlimited.
 //
-// The errors are fault.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder. An
+// The errors are errcode.BadOffset, BadLimit, LimitTooHigh, LimitZero and BadSortOrder. An
 // offset that overflows int64 lies beyond the last item.
 func (a *Args) Request(limit int) (Request, error) {
 	r := Request{Limit: limit, Sort: a.Sort, Search: a.Search, Select: a.Select, Distinct: a.Distinct, Q: a.Q}
@@ -91,7 +91,7 @@ func (a *Args) Request(limit int) (Request, error) {
 		}
 	}
 	if r.Sort != nil && r.Sort.Order != "asc" && r.Sort.Order != "desc" {
-		return Request{}, fault.New(fault.BadSortOrder, r.Sort.Order)
+		return Request{}, errcode.New(errcode.BadSortOrder, r.Sort.Order)
 	}
 	if a.SearchText != "" {
 		r.Search = &Search{Value: a.SearchText, Negated: a.Complementary, In: a.SearchIn}
@@ -103,11 +103,11 @@ func (a *Args) Request(limit int) (Request, error) {
 }
 
 // TableRequest is like Request, for rows of a database. As in Wazuh, an offset that
-// overflows int64 gives fault.DatabaseRefused.
+// overflows int64 gives errcode.DatabaseRefused.
 func (a *Args) TableRequest(limit int) (Request, error) {
 	r, err := a.Request(limit)
 	if err == nil && r.Offset == math.MaxInt {
-		return Request{}, fault.New(fault.DatabaseRefused, "offset "+clip(a.Offset.String()))
+		return Request{}, errcode.New(errcode.DatabaseRefused, "offset "+clip(a.Offset.String()))
 	}
 	return r, err
 }
@@ -116,7 +116,7 @@ func (r *Request) page(a Page) error {
 	if a.Offset != nil {
 		n, err := strconv.ParseInt(a.Offset.String(), 10, 64)
 		if err != nil && !outOfRange(err) || n < 0 {
-			return fault.New(fault.BadOffset, nil)
+			return errcode.New(errcode.BadOffset, nil)
 		}
 		r.Offset = int(min(n, math.MaxInt))
 	}
@@ -131,11 +131,11 @@ func (r *Request) page(a Page) error {
 	n, err := strconv.ParseInt(limit, 10, 64)
 	switch {
 	case err != nil && !outOfRange(err) || n < 0:
-		return fault.New(fault.BadLimit, nil)
+		return errcode.New(errcode.BadLimit, nil)
 	case n == 0:
-		return fault.New(fault.LimitZero, nil)
+		return errcode.New(errcode.LimitZero, nil)
 	case n > maxLimit:
-		return fault.New(fault.LimitTooHigh, clip(limit))
+		return errcode.New(errcode.LimitTooHigh, clip(limit))
 	}
 	r.Limit = int(n)
 	return nil

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -49,7 +49,7 @@ func (l *recordedList) run(t *testing.T, rows []json.RawMessage) map[string]any 
 		page, total, err = Items(&request, rows, Rules{Sort: l.Sortable, Select: l.Selectable, Always: l.Always})
 	}
 	if err != nil {
-		return map[string]any{"error": float64(fault.From(err).Code)}
+		return map[string]any{"error": float64(errcode.From(err).Code)}
 	}
 	form, member := "items", ""
 	for name, field := range map[string]string{"ids": "id", "names": "name", "timestamps": "timestamp"} {
@@ -95,7 +95,7 @@ func TestItems_AsRecorded(t *testing.T) {
 		got := l.run(t, sets[l.Data])
 		code := got["error"]
 		if l.Better != "" {
-			if code != nil && code != float64(fault.BadQuery) && code != float64(fault.BadOperator) {
+			if code != nil && code != float64(errcode.BadQuery) && code != float64(errcode.BadOperator) {
 				t.Errorf("line %d: error %v, want an answer or an error about the query", i+1, code)
 			}
 		} else if d := cmp.Diff(l.Answer, got); d != "" {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Rules restricts how items may be sorted and selected.
@@ -26,7 +26,7 @@ type Rules struct {
 
 // Items returns the requested page of items, and the number of matches before offset
 // and limit apply. Items are JSON values, usually objects, and are decoded only if the
-// request needs it. Errors are fault.BadSortField, BadSelect and those of Parse.
+// request needs it. Errors are errcode.BadSortField, BadSelect and those of Parse.
 func Items(r *Request, items []json.RawMessage, rules Rules) (page []json.RawMessage, total int, err error) {
 	if rules.Sort == nil && r.Sort != nil && len(items) > 0 {
 		rules.Sort = sortable(items[0], r.Sort.Fields)
@@ -81,11 +81,11 @@ func sortable(item json.RawMessage, wanted []string) (names []string) {
 	return names
 }
 
-// checkPresent returns fault.BadSelect if an item has none of the named fields.
+// checkPresent returns errcode.BadSelect if an item has none of the named fields.
 func checkPresent(items []json.RawMessage, names []string) error {
 	selected, err := selectFields(items, names, nil)
 	if slices.ContainsFunc(selected, func(item json.RawMessage) bool { return string(item) == "{}" }) {
-		return fault.New(fault.BadSelect, clip(strings.Join(names, ", ")))
+		return errcode.New(errcode.BadSelect, clip(strings.Join(names, ", ")))
 	}
 	return err
 }
@@ -105,13 +105,13 @@ func (rules Rules) check(r *Request) error {
 	}
 	if r.Sort != nil {
 		if wrong := outside(r.Sort.Fields, rules.Sort, false); wrong != nil {
-			e := fault.New(fault.BadSortField, nil)
+			e := errcode.New(errcode.BadSortField, nil)
 			e.Remedy = "Allowed sort fields: " + strings.Join(rules.Sort, ", ") + ". Wrong fields: " + clip(strings.Join(wrong, ", "))
 			return e
 		}
 	}
 	if wrong := outside(r.Select, rules.Select, true); wrong != nil {
-		e := fault.New(fault.BadSelect, clip(strings.Join(wrong, ", ")))
+		e := errcode.New(errcode.BadSelect, clip(strings.Join(wrong, ", ")))
 		e.Remedy = strings.Join(rules.Select, ", ")
 		return e
 	}
@@ -180,7 +180,7 @@ func decode(raw json.RawMessage) (v any, err error) {
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.UseNumber()
 	if err := d.Decode(&v); err != nil {
-		return nil, fault.Wrap(fault.NotJSON, nil, err)
+		return nil, errcode.Wrap(errcode.NotJSON, nil, err)
 	}
 	return v, nil
 }

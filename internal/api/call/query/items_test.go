@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 var files = []json.RawMessage{
@@ -106,14 +106,14 @@ func TestItems_Errors(t *testing.T) {
 	rules := Rules{Sort: []string{"name"}, Select: []string{"name", "of"}, Always: []string{"name"}}
 	for _, c := range []struct {
 		request Request
-		want    fault.Code
+		want    errcode.Code
 	}{
-		{Request{Sort: &Sort{[]string{"zzz"}, "asc"}}, fault.BadSortField},
-		{Request{Select: []string{"name", "zzz"}}, fault.BadSelect},
-		{Request{Q: "name%=x"}, fault.BadQuery},
-		{Request{Q: "name==x"}, fault.BadOperator},
+		{Request{Sort: &Sort{[]string{"zzz"}, "asc"}}, errcode.BadSortField},
+		{Request{Select: []string{"name", "zzz"}}, errcode.BadSelect},
+		{Request{Q: "name%=x"}, errcode.BadQuery},
+		{Request{Q: "name==x"}, errcode.BadOperator},
 	} {
-		if _, _, err := Items(&c.request, files, rules); !errors.Is(err, fault.New(c.want, nil)) {
+		if _, _, err := Items(&c.request, files, rules); !errors.Is(err, errcode.New(c.want, nil)) {
 			t.Errorf("%+v: %v, want error %d", c.request, err, c.want)
 		}
 	}
@@ -123,16 +123,16 @@ func TestItems_Errors(t *testing.T) {
 }
 
 func TestArgs_Request(t *testing.T) {
-	for text, want := range map[string]fault.Code{
-		`{"offset":-1}`: fault.BadOffset, `{"offset":1.5}`: fault.BadOffset, `{"offset":9999999999999999999}`: fault.DatabaseRefused,
-		`{"limit":0}`: fault.LimitZero, `{"limit":-1}`: fault.BadLimit, `{"limit":100001}`: fault.LimitTooHigh,
-		`{"limit":9999999999999999999}`: fault.LimitTooHigh, `{"sort":{"fields":["a"],"order":"up"}}`: fault.BadSortOrder,
+	for text, want := range map[string]errcode.Code{
+		`{"offset":-1}`: errcode.BadOffset, `{"offset":1.5}`: errcode.BadOffset, `{"offset":9999999999999999999}`: errcode.DatabaseRefused,
+		`{"limit":0}`: errcode.LimitZero, `{"limit":-1}`: errcode.BadLimit, `{"limit":100001}`: errcode.LimitTooHigh,
+		`{"limit":9999999999999999999}`: errcode.LimitTooHigh, `{"sort":{"fields":["a"],"order":"up"}}`: errcode.BadSortOrder,
 	} {
 		var a Args
 		if err := json.Unmarshal([]byte(text), &a); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := a.TableRequest(500); !errors.Is(err, fault.New(want, nil)) {
+		if _, err := a.TableRequest(500); !errors.Is(err, errcode.New(want, nil)) {
 			t.Errorf("%s: %v, want error %d", text, err, want)
 		}
 	}

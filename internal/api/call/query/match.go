@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 )
 
@@ -15,7 +15,7 @@ import (
 // clauses that must all be true.
 func matcher(text string) (func(item any) bool, error) {
 	if len(text) > maxQuery || strings.Count(text, ",")+strings.Count(text, ";") >= maxClauses {
-		return nil, fault.New(fault.BadQuery, clip(text))
+		return nil, errcode.New(errcode.BadQuery, clip(text))
 	}
 	var alternatives [][]*Clause
 	for alternative := range strings.SplitSeq(text, ",") {
@@ -45,7 +45,7 @@ func parseBareClause(text string) (*Clause, error) {
 	}
 	n, err := Parse(bare)
 	if err == nil && n.Clause.Value[0] == '$' {
-		err = fault.New(fault.BadQuery, clip(text))
+		err = errcode.New(errcode.BadQuery, clip(text))
 	}
 	return n.Clause, err
 }

@@ -7,13 +7,13 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // SQLQuerier is a database that accepts only plain SQL text, without parameters.
 type SQLQuerier interface {
 	// SQL returns all rows of a statement as a JSON array of objects, omitting NULL
-	// columns. It fails with fault.DatabaseTooLarge if the rows don't fit into one
+	// columns. It fails with errcode.DatabaseTooLarge if the rows don't fit into one
 	// reply.
 	SQL(ctx context.Context, statement string) ([]byte, error)
 }
@@ -42,12 +42,12 @@ func EachRow(ctx context.Context, db SQLQuerier, s Statement, each func(values [
 	// Rename the columns: the statement's own names may be missing or duplicated.
 	text = "WITH q(" + strings.Join(names, ", ") + ") AS (" + text + ") SELECT * FROM q"
 	if len(text) > maxStatementBytes {
-		return fault.New(fault.DatabaseRefused, "the database query is too long; use fewer agents or conditions")
+		return errcode.New(errcode.DatabaseRefused, "the database query is too long; use fewer agents or conditions")
 	}
 	values := make([]json.RawMessage, s.Columns)
 	for offset, limit := 0, max(valuesPerPage/s.Columns, 1); ; {
 		rows, err := fetchPage(ctx, db, text+" LIMIT "+strconv.Itoa(limit)+" OFFSET "+strconv.Itoa(offset))
-		if fault.Has(err, fault.DatabaseTooLarge) && limit > 1 {
+		if errcode.Has(err, errcode.DatabaseTooLarge) && limit > 1 {
 			limit /= 2
 			continue
 		}
@@ -75,7 +75,7 @@ func fetchPage(ctx context.Context, db SQLQuerier, statement string) (rows []map
 		return nil, err
 	}
 	if err := json.Unmarshal(answer, &rows); err != nil {
-		return nil, fault.Wrap(fault.DatabaseRead, "the reply is not a list of rows", err)
+		return nil, errcode.Wrap(errcode.DatabaseRead, "the reply is not a list of rows", err)
 	}
 	return rows, nil
 }

@@ -7,7 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Limits of a `q` query. Exceeding one is error 1407.
@@ -59,8 +59,8 @@ func (n Node) Clauses() (all []Clause) {
 //	query  = clause { (";" | ",") clause }         ";" is and, "," is or
 //	clause = "(" query ")" | field op value
 //
-// "and" binds more tightly than "or". Parse returns fault.BadQuery for a syntax error
-// and fault.BadOperator for an unknown operator.
+// "and" binds more tightly than "or". Parse returns errcode.BadQuery for a syntax error
+// and errcode.BadOperator for an unknown operator.
 func Parse(text string) (Node, error) {
 	p := parser{text: text, rest: text}
 	if len(text) > maxQuery || !utf8.ValidString(text) {
@@ -78,7 +78,7 @@ type parser struct {
 	clauses    int
 }
 
-func (p *parser) syntaxError() error { return fault.New(fault.BadQuery, clip(p.text)) }
+func (p *parser) syntaxError() error { return errcode.New(errcode.BadQuery, clip(p.text)) }
 
 // query parses alternatives separated by ",", each a list of clauses joined by ";".
 func (p *parser) query(depth int) (Node, error) {
@@ -142,7 +142,7 @@ func (p *parser) clause(depth int) (Node, error) {
 	case Equal, Unequal, Less, Greater, Contains:
 		return Node{Clause: &c}, nil
 	}
-	return Node{}, fault.New(fault.BadOperator, op)
+	return Node{}, errcode.New(errcode.BadOperator, op)
 }
 
 // value reads a clause's value, up to the next separator or the closing parenthesis of the

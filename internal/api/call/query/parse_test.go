@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // describe formats a parsed query with explicit parentheses.
@@ -53,16 +53,16 @@ func TestParse(t *testing.T) {
 }
 
 func TestParse_Errors(t *testing.T) {
-	for text, want := range map[string]fault.Code{
-		"zzz": fault.BadQuery, "": fault.BadQuery, "=": fault.BadQuery, "a=": fault.BadQuery, "=b": fault.BadQuery,
-		"a=1;": fault.BadQuery, ";a=1": fault.BadQuery, "a=1,,b=2": fault.BadQuery, "(a=1": fault.BadQuery, "a=1)x": fault.BadQuery,
-		"name%=x": fault.BadQuery, "a=&b": fault.BadQuery, "a=(1)": fault.BadQuery, "a=*": fault.BadQuery, "a=\x00": fault.BadQuery, "a=\xff": fault.BadQuery,
-		"a==1": fault.BadOperator, "a>=1": fault.BadOperator, "a!1": fault.BadOperator, "a<>1": fault.BadOperator,
-		strings.Repeat("(", maxDepth+1) + "a=1" + strings.Repeat(")", maxDepth+1): fault.BadQuery,
-		strings.Repeat("a=1;", maxClauses) + "a=1":                                fault.BadQuery,
-		"a=" + strings.Repeat("x", maxQuery):                                      fault.BadQuery,
+	for text, want := range map[string]errcode.Code{
+		"zzz": errcode.BadQuery, "": errcode.BadQuery, "=": errcode.BadQuery, "a=": errcode.BadQuery, "=b": errcode.BadQuery,
+		"a=1;": errcode.BadQuery, ";a=1": errcode.BadQuery, "a=1,,b=2": errcode.BadQuery, "(a=1": errcode.BadQuery, "a=1)x": errcode.BadQuery,
+		"name%=x": errcode.BadQuery, "a=&b": errcode.BadQuery, "a=(1)": errcode.BadQuery, "a=*": errcode.BadQuery, "a=\x00": errcode.BadQuery, "a=\xff": errcode.BadQuery,
+		"a==1": errcode.BadOperator, "a>=1": errcode.BadOperator, "a!1": errcode.BadOperator, "a<>1": errcode.BadOperator,
+		strings.Repeat("(", maxDepth+1) + "a=1" + strings.Repeat(")", maxDepth+1): errcode.BadQuery,
+		strings.Repeat("a=1;", maxClauses) + "a=1":                                errcode.BadQuery,
+		"a=" + strings.Repeat("x", maxQuery):                                      errcode.BadQuery,
 	} {
-		if _, err := Parse(text); !errors.Is(err, fault.New(want, nil)) {
+		if _, err := Parse(text); !errors.Is(err, errcode.New(want, nil)) {
 			t.Errorf("%.60q: %v, want error %d", text, err, want)
 		}
 	}
@@ -77,7 +77,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		n, err := Parse(text)
 		if err != nil {
-			if !errors.Is(err, fault.New(fault.BadQuery, nil)) && !errors.Is(err, fault.New(fault.BadOperator, nil)) {
+			if !errors.Is(err, errcode.New(errcode.BadQuery, nil)) && !errors.Is(err, errcode.New(errcode.BadOperator, nil)) {
 				t.Fatal(err)
 			}
 			return

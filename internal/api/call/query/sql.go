@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 )
 
@@ -127,7 +127,7 @@ func joinNumbers(numbers []int64, between string) string {
 
 // Filter adds the condition that the named field equals one of the values, ignoring
 // case. The value "all" disables the filter, and "null" matches NULL. It returns
-// fault.BadQueryField for an unknown field.
+// errcode.BadQueryField for an unknown field.
 func (w *Where) Filter(name string, values []string) error {
 	f := w.t.Field(name)
 	if f == nil {
@@ -137,7 +137,7 @@ func (w *Where) Filter(name string, values []string) error {
 		return nil
 	}
 	if len(values) > maxClauses {
-		return fault.New(fault.BadQuery, fmt.Sprintf("more than %d values of %s", maxClauses, name))
+		return errcode.New(errcode.BadQuery, fmt.Sprintf("more than %d values of %s", maxClauses, name))
 	}
 	var parts []string
 	for _, v := range values {
@@ -160,11 +160,11 @@ func namePosition(column string) string {
 }
 
 func (t *Table) unknown(name string) error {
-	return fault.New(fault.BadQueryField, "Available fields: "+strings.Join(t.names(), ", ")+". Field: "+clip(name))
+	return errcode.New(errcode.BadQueryField, "Available fields: "+strings.Join(t.names(), ", ")+". Field: "+clip(name))
 }
 
 // Q adds a condition in the query language of `q`. Errors are those of Parse, and
-// fault.BadQueryField, BadOperator and BadDate.
+// errcode.BadQueryField, BadOperator and BadDate.
 func (w *Where) Q(text string) error {
 	if text == "" {
 		return nil
@@ -181,7 +181,7 @@ func (w *Where) Q(text string) error {
 }
 
 // CheckForChange validates a query that selects rows to change or delete. It returns
-// fault.BadQuery if "null" or "all" follows an operator other than "=". As in Wazuh,
+// errcode.BadQuery if "null" or "all" follows an operator other than "=". As in Wazuh,
 // [Where.Q] ignores the operator before these values, so "!=" would select the rows that
 // the user meant to exclude.
 func CheckForChange(text string) error {
@@ -198,9 +198,9 @@ func CheckForChange(text string) error {
 		switch {
 		case c.Op == Equal:
 		case c.Value == Null:
-			return fault.New(fault.BadQuery, written+" would mean '"+field+"=null'. To select those that have a value, write '"+field+"!=-', or '"+field+">1970-01-01' for a date")
+			return errcode.New(errcode.BadQuery, written+" would mean '"+field+"=null'. To select those that have a value, write '"+field+"!=-', or '"+field+">1970-01-01' for a date")
 		case c.Value == "all":
-			return fault.New(fault.BadQuery, written+" would select everything. Write '"+field+string(c.Op)+"ALL'; letter case is ignored")
+			return errcode.New(errcode.BadQuery, written+" would select everything. Write '"+field+string(c.Op)+"ALL'; letter case is ignored")
 		}
 	}
 	return nil
@@ -255,7 +255,7 @@ func (w *Where) compare(f *Field, c Clause, isFilter bool) (string, error) {
 		return w.timestamp(f, c)
 	case f.Kind == Names && c.Op != Contains:
 		if c.Op == Less || c.Op == Greater {
-			return "", fault.New(fault.BadOperator, string(c.Op))
+			return "", errcode.New(errcode.BadOperator, string(c.Op))
 		}
 		w.args = append(w.args, ","+c.Value+",")
 		return namePosition(f.Column) + map[Op]string{Equal: " > 0", Unequal: " = 0"}[c.Op], nil
@@ -302,10 +302,10 @@ func (w *Where) timestamp(f *Field, c Clause) (string, error) {
 	}
 	at, ok := date(c.Value)
 	if !ok {
-		return "", fault.New(fault.BadDate, clip(c.Value))
+		return "", errcode.New(errcode.BadDate, clip(c.Value))
 	}
 	if c.Op == Contains {
-		return "", fault.New(fault.BadOperator, string(c.Op))
+		return "", errcode.New(errcode.BadOperator, string(c.Op))
 	}
 	w.args = append(w.args, at.Unix())
 	return "(" + column + " " + string(c.Op) + " ?" + also + ")", nil

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -141,16 +141,16 @@ func TestCheckForChange(t *testing.T) {
 }
 
 func TestWhere_Errors(t *testing.T) {
-	for q, want := range map[string]fault.Code{
-		"nobody=1": fault.BadQueryField, "secret~a": fault.BadQueryField, "herd<x": fault.BadOperator, "born~2021-01-01": fault.BadOperator,
-		"born>yesterday": fault.BadDate, "born>2021-13-01": fault.BadDate, "zzz": fault.BadQuery,
+	for q, want := range map[string]errcode.Code{
+		"nobody=1": errcode.BadQueryField, "secret~a": errcode.BadQueryField, "herd<x": errcode.BadOperator, "born~2021-01-01": errcode.BadOperator,
+		"born>yesterday": errcode.BadDate, "born>2021-13-01": errcode.BadDate, "zzz": errcode.BadQuery,
 	} {
-		if err := animals.Where().Q(q); !errors.Is(err, fault.New(want, nil)) {
+		if err := animals.Where().Q(q); !errors.Is(err, errcode.New(want, nil)) {
 			t.Errorf("%s: %v, want error %d", q, err, want)
 		}
 	}
 	for _, name := range []string{"nobody", "secret"} {
-		if err := animals.Where().Filter(name, []string{"x"}); !errors.Is(err, fault.New(fault.BadQueryField, nil)) {
+		if err := animals.Where().Filter(name, []string{"x"}); !errors.Is(err, errcode.New(errcode.BadQueryField, nil)) {
 			t.Errorf("filter %s: %v", name, err)
 		}
 	}
@@ -232,7 +232,7 @@ func TestTable_Order(t *testing.T) {
 		}
 	}
 	_, err := animals.Where().Keys(&Request{Sort: &Sort{Fields: []string{"id", "zzz"}, Order: "asc"}})
-	if !errors.Is(err, fault.New(fault.BadSortField, nil)) {
+	if !errors.Is(err, errcode.New(errcode.BadSortField, nil)) {
 		t.Errorf("unknown field: %v", err)
 	}
 }
@@ -271,7 +271,7 @@ func TestTable_Distinct(t *testing.T) {
 	if got, want := firstColumn(t, db, w.Count(fields)), "3"; got != want {
 		t.Errorf("counted %q, want %q", got, want)
 	}
-	if _, err := animals.Selected([]string{"name", "secret"}, nil); !errors.Is(err, fault.New(fault.BadSelect, nil)) {
+	if _, err := animals.Selected([]string{"name", "secret"}, nil); !errors.Is(err, errcode.New(errcode.BadSelect, nil)) {
 		t.Errorf("a hidden field: %v", err)
 	}
 }

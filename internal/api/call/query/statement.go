@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Search adds the condition that at least one field contains the search text, or that none
@@ -85,7 +85,7 @@ func (w *Where) Plain(r *Request) bool {
 }
 
 // Keys returns a statement that selects the primary keys of all matching rows in the
-// requested order. It returns fault.BadSortField for an unknown sort field.
+// requested order. It returns errcode.BadSortField for an unknown sort field.
 func (w *Where) Keys(r *Request) (Statement, error) {
 	order, err := w.t.order(r.Sort)
 	if err != nil {
@@ -123,7 +123,7 @@ func (t *Table) keyTable(keys []int64) (table string, args []any, err error) {
 }
 
 // Rows returns a statement that selects the given fields from the matching rows, with
-// the requested order, offset and limit. It returns fault.BadSortField for an unknown
+// the requested order, offset and limit. It returns errcode.BadSortField for an unknown
 // sort field.
 func (w *Where) Rows(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
@@ -148,7 +148,7 @@ func (w *Where) Args() []any { return w.args }
 
 // Groups returns a statement that groups the matching rows by the given fields, with
 // the row count as the last column. The groups are sorted as requested, and by their
-// smallest primary key otherwise. It returns fault.BadSortField for an unknown sort
+// smallest primary key otherwise. It returns errcode.BadSortField for an unknown sort
 // field.
 func (w *Where) Groups(r *Request, fields []*Field) (Statement, error) {
 	order, err := w.t.order(r.Sort)
@@ -178,7 +178,7 @@ func (r *Request) LimitClause() string {
 	return " LIMIT " + strconv.Itoa(limit) + " OFFSET " + strconv.Itoa(r.Offset)
 }
 
-// OrderBy returns the terms of an ORDER BY clause for s. It returns fault.BadSortField
+// OrderBy returns the terms of an ORDER BY clause for s. It returns errcode.BadSortField
 // for an unknown field.
 func (t *Table) OrderBy(s *Sort) (string, error) {
 	order, err := t.order(s)
@@ -217,7 +217,7 @@ func (t *Table) badSort(wrong []string) error {
 		}
 		text.WriteString("'" + name + "'")
 	}
-	return fault.New(fault.BadSortField, "Allowed sort fields: ["+text.String()+"]. Fields: "+clip(strings.Join(wrong, ", ")))
+	return errcode.New(errcode.BadSortField, "Allowed sort fields: ["+text.String()+"]. Fields: "+clip(strings.Join(wrong, ", ")))
 }
 
 // onlySelected drops the sort fields that aren't selected, because DISTINCT rows can't
@@ -251,7 +251,7 @@ func expressions(order []*Field, s *Sort) (list []string) {
 }
 
 // Selected returns the fields listed in names or in always, in table order. If names is
-// nil, it returns all fields. It returns fault.BadSelect if names contains an unknown
+// nil, it returns all fields. It returns errcode.BadSelect if names contains an unknown
 // field.
 func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 	var wrong []string
@@ -261,7 +261,7 @@ func (t *Table) Selected(names, always []string) (fields []*Field, err error) {
 		}
 	}
 	if wrong != nil {
-		return nil, fault.New(fault.BadSelect, "Allowed select fields: "+strings.Join(t.names(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
+		return nil, errcode.New(errcode.BadSelect, "Allowed select fields: "+strings.Join(t.names(), ", ")+". Fields "+clip(strings.Join(wrong, ", ")))
 	}
 	for i := range t.Fields {
 		f := &t.Fields[i]

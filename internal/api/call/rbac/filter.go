@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Resource types with a special rule: a permission on a group applies to its agents.
@@ -207,11 +207,11 @@ func matches(resource, kind, value string, inGroup func(group string) bool) bool
 
 // Denied returns error 4000 for denied resources of one type, such as "agent:id". For
 // an action without a resource (type "*:*") the error lists the ID "*".
-func Denied(kind string, ids ...string) *fault.Error {
+func Denied(kind string, ids ...string) *errcode.Error {
 	if kind == "*:*" {
 		ids = []string{"*"}
 	}
-	e := fault.New(fault.PermissionDenied, "Resource type: "+kind)
-	e.IDs = fault.TextIDs(ids...)
+	e := errcode.New(errcode.PermissionDenied, "Resource type: "+kind)
+	e.IDs = errcode.TextIDs(ids...)
 	return e
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -14,7 +14,7 @@ import (
 var usablePart = lazyregexp.New(`^(\*.*|[\w.]+:[\w.]+:[\w.*/-]+)\n?$`)
 
 // Merge combines policies into one user's permissions. Later policies take precedence
-// (docs/reference/access.md#how-policies-combine). The error is fault.BadResources if a policy has
+// (docs/reference/access.md#how-policies-combine). The error is errcode.BadResources if a policy has
 // a resource that can't be evaluated, or if the result would exceed the limits of a
 // request.
 func Merge(mode Mode, policies []Policy) (Permissions, error) {
@@ -23,20 +23,20 @@ func Merge(mode Mode, policies []Policy) (Permissions, error) {
 	entries, pairs, size := 0, 0, 0
 	for _, p := range policies {
 		if entries += len(p.Actions) * len(p.Resources); entries > maxEntries {
-			return Permissions{}, fault.New(fault.BadResources, "the policies have too many resources")
+			return Permissions{}, errcode.New(errcode.BadResources, "the policies have too many resources")
 		}
 		for _, resource := range p.Resources {
 			if len(p.Actions) > 0 && !usable(resource) {
-				return Permissions{}, fault.New(fault.BadResources, nil)
+				return Permissions{}, errcode.New(errcode.BadResources, nil)
 			}
 			pairs += len(p.Actions) * strings.Count(resource, "&")
 			size += len(p.Actions) * (len(resource) + len(p.Effect))
 		}
 		if pairs > maxJoined {
-			return Permissions{}, fault.New(fault.BadResources, "the policies have too many pairs of resources")
+			return Permissions{}, errcode.New(errcode.BadResources, "the policies have too many pairs of resources")
 		}
 		if size > maxBytes/2 { // leave half of the limit for action names and JSON punctuation
-			return Permissions{}, fault.New(fault.BadResources, "the policies are too large")
+			return Permissions{}, errcode.New(errcode.BadResources, "the policies are too large")
 		}
 		for _, name := range p.Actions {
 			a := actions[name]
@@ -50,7 +50,7 @@ func Merge(mode Mode, policies []Policy) (Permissions, error) {
 		}
 	}
 	if len(names) > maxActions {
-		return Permissions{}, fault.New(fault.BadResources, "the policies have too many actions")
+		return Permissions{}, errcode.New(errcode.BadResources, "the policies have too many actions")
 	}
 	merged := Permissions{mode: mode}
 	for _, name := range names {

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -28,11 +28,11 @@ var (
 
 // ParsePolicy validates a user's policy and returns it in the form in which it is
 // stored: in lower case, except for the last part of each resource. The error is
-// fault.BadPolicy.
+// errcode.BadPolicy.
 func ParsePolicy(data []byte) (Policy, error) {
-	invalid := fault.New(fault.BadPolicy, nil)
+	invalid := errcode.New(errcode.BadPolicy, nil)
 	if len(data) > maxPolicyBytes {
-		return Policy{}, fault.New(fault.BadPolicy, "it is larger than 1 MiB")
+		return Policy{}, errcode.New(errcode.BadPolicy, "it is larger than 1 MiB")
 	}
 	object, err := result.ReadObject(data, result.Limits{Depth: 2})
 	if err != nil || len(object) != 3 {
@@ -45,7 +45,7 @@ func ParsePolicy(data []byte) (Policy, error) {
 		}
 	}
 	if len(p.Actions)*len(p.Resources) > maxEntries {
-		return Policy{}, fault.New(fault.BadPolicy, "it has too many combinations of actions and resources")
+		return Policy{}, errcode.New(errcode.BadPolicy, "it has too many combinations of actions and resources")
 	}
 	for i, a := range p.Actions {
 		if !validAction.MatchString(a) {

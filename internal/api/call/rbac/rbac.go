@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -74,7 +74,7 @@ func Parse(data json.RawMessage) (Permissions, error) {
 	}
 	p := Permissions{}
 	if err := json.Unmarshal(mode, &p.mode); err != nil || p.mode != White && p.mode != Black {
-		return Permissions{}, fault.New(fault.Unspecified, "rbac_mode is neither white nor black")
+		return Permissions{}, errcode.New(errcode.Unspecified, "rbac_mode is neither white nor black")
 	}
 	return p, p.read(object)
 }
@@ -89,7 +89,7 @@ func (p *Permissions) read(object result.Object) error {
 			continue
 		}
 		if len(p.actions) == maxActions {
-			return fault.New(fault.Unspecified, "permissions list too many actions")
+			return errcode.New(errcode.Unspecified, "permissions list too many actions")
 		}
 		a, err := readAction(m, left)
 		if err != nil {
@@ -100,7 +100,7 @@ func (p *Permissions) read(object result.Object) error {
 			joined += strings.Count(e.resource, "&")
 		}
 		if joined > maxJoined {
-			return fault.New(fault.Unspecified, "permissions list too many joined resources")
+			return errcode.New(errcode.Unspecified, "permissions list too many joined resources")
 		}
 		p.actions = append(p.actions, a)
 	}
@@ -114,13 +114,13 @@ func readAction(m result.Member, limit int) (action, error) {
 		return action{}, err
 	}
 	if len(object) > limit {
-		return action{}, fault.New(fault.Unspecified, "permissions list too many resources")
+		return action{}, errcode.New(errcode.Unspecified, "permissions list too many resources")
 	}
 	a := action{name: m.Name, entries: make([]entry, len(object))}
 	for i, e := range object {
 		effect, err := readEffect(e.Value)
 		if err != nil {
-			return action{}, fault.New(fault.Unspecified, "the effect of a permission is not a string")
+			return action{}, errcode.New(errcode.Unspecified, "the effect of a permission is not a string")
 		}
 		a.entries[i] = entry{e.Name, effect}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestParse_RoundTrip(t *testing.T) {
@@ -244,7 +244,7 @@ func TestDenied_WireFormat(t *testing.T) {
 	if diff := cmp.Diff(want, string(err.JSON())); diff != "" {
 		t.Error(diff)
 	}
-	if !fault.Has(err, fault.PermissionDenied) {
+	if !errcode.Has(err, errcode.PermissionDenied) {
 		t.Error("not number 4000")
 	}
 }

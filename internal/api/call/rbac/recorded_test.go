@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -37,7 +37,7 @@ type system struct {
 	RuleFiles                     []string `json:"rule_files"`
 	DecoderFiles                  []string `json:"decoder_files"`
 	ListFiles                     []string `json:"list_files"`
-	Users, Roles, Rules, Policies []fault.ID
+	Users, Roles, Rules, Policies []errcode.ID
 }
 
 func (s system) all(kind string) []string {
@@ -59,7 +59,7 @@ func (s system) query(action, kind string, named []string) Query {
 	return Query{Action: action, Type: kind, Named: named, Members: s.members, All: func() ([]string, error) { return s.all(kind), nil }}
 }
 
-func texts(ids []fault.ID) []string {
+func texts(ids []errcode.ID) []string {
 	list := make([]string, len(ids))
 	for i, id := range ids {
 		list[i] = id.String()
@@ -103,8 +103,8 @@ func entryTable(p Permissions) map[string][][2]string {
 func TestMerge_Recorded(t *testing.T) {
 	for _, d := range decisions(t, "merge") {
 		got, err := Merge(White, d.Policies)
-		if want := decode[struct{ Error fault.Code }](t, d.Answer).Error; want != 0 || err != nil {
-			if !fault.Has(err, want) {
+		if want := decode[struct{ Error errcode.Code }](t, d.Answer).Error; want != 0 || err != nil {
+			if !errcode.Has(err, want) {
 				t.Errorf("%v: error %v, recorded %d", d.Policies, err, want)
 			}
 		} else if diff := cmp.Diff(decode[map[string][][2]string](t, d.Answer), entryTable(got)); diff != "" {
@@ -116,11 +116,11 @@ func TestMerge_Recorded(t *testing.T) {
 func TestParsePolicy_Recorded(t *testing.T) {
 	for _, d := range decisions(t, "policy") {
 		want := decode[struct {
-			Code   fault.Code
+			Code   errcode.Code
 			Stored json.RawMessage
 		}](t, d.Answer)
 		got, err := ParsePolicy(d.Policy)
-		if want.Code != 0 && !fault.Has(err, want.Code) || want.Code == 0 && (err != nil || string(got.JSON()) != string(want.Stored)) {
+		if want.Code != 0 && !errcode.Has(err, want.Code) || want.Code == 0 && (err != nil || string(got.JSON()) != string(want.Stored)) {
 			t.Errorf("%s: got %s, %v; recorded %s", d.Policy, got.JSON(), err, d.Answer)
 		}
 	}
@@ -192,8 +192,8 @@ func TestAccess_Recorded(t *testing.T) {
 		}
 		answer := decode[struct {
 			Called  map[string][]string `json:"called_with"`
-			Refused map[string][]fault.ID
-			IDs     []fault.ID
+			Refused map[string][]errcode.ID
+			IDs     []errcode.ID
 		}](t, d.Answer)
 		// Remove nonexistent IDs from the recorded arguments. If a call names no IDs, Wazuh
 		// passes these too and later hides their errors. Filter omits them, which gives the

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/analysis/pattern/pcre"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Limits on security rules and authorization contexts.
@@ -26,17 +26,17 @@ const (
 type Rule struct{ root value }
 
 // ParseRule decodes a rule. Any JSON object within the limits is accepted; one without a
-// known operator never matches. The error is fault.BadSecurityRule.
+// known operator never matches. The error is errcode.BadSecurityRule.
 func ParseRule(data []byte) (*Rule, error) {
 	root, err := parseObject(data, maxRuleBytes)
 	if err != nil {
-		return nil, fault.New(fault.BadSecurityRule, err.Error())
+		return nil, errcode.New(errcode.BadSecurityRule, err.Error())
 	}
 	if result.HasTypeMarker(data) {
-		return nil, fault.New(fault.BadSecurityRule, "it has a member name that the cluster protocol reserves")
+		return nil, errcode.New(errcode.BadSecurityRule, "it has a member name that the cluster protocol reserves")
 	}
 	if len(root.appendJSON(nil)) > maxRuleBytes {
-		return nil, fault.New(fault.BadSecurityRule, "it is too large after escaping")
+		return nil, errcode.New(errcode.BadSecurityRule, "it is too large after escaping")
 	}
 	root.compile()
 	return &Rule{root}, nil
@@ -49,11 +49,11 @@ func (r *Rule) JSON() json.RawMessage { return r.root.appendJSON(nil) }
 type Context struct{ root value }
 
 // ParseContext decodes an authorization context, which must be a JSON object. The error
-// is fault.BodyNotJSON.
+// is errcode.BodyNotJSON.
 func ParseContext(data []byte) (*Context, error) {
 	root, err := parseObject(data, maxContextBytes)
 	if err != nil {
-		return nil, fault.New(fault.BodyNotJSON, err.Error())
+		return nil, errcode.New(errcode.BodyNotJSON, err.Error())
 	}
 	return &Context{root}, nil
 }

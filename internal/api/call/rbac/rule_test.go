@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func ruleMatches(t *testing.T, rule, context string) bool {
@@ -64,12 +64,12 @@ func TestParseRule_Refused(t *testing.T) {
 	deep := strings.Repeat(`{"NOT": `, maxRuleDepth) + "{}" + strings.Repeat("}", maxRuleDepth)
 	large := func(n int) string { return `{"a": "` + strings.Repeat("x", n) + `"}` }
 	for _, text := range []string{"", "[]", "null", `{"MATCH": `, deep, large(maxRuleBytes), `{"MATCH": {"__callable__": {}}}`} {
-		if _, err := ParseRule([]byte(text)); !fault.Has(err, fault.BadSecurityRule) {
+		if _, err := ParseRule([]byte(text)); !errcode.Has(err, errcode.BadSecurityRule) {
 			t.Errorf("rule %.40s: %v", text, err)
 		}
 	}
 	for _, text := range []string{"", "[]", deep, large(maxContextBytes)} {
-		if _, err := ParseContext([]byte(text)); !fault.Has(err, fault.BodyNotJSON) {
+		if _, err := ParseContext([]byte(text)); !errcode.Has(err, errcode.BodyNotJSON) {
 			t.Errorf("context %.40s: %v", text, err)
 		}
 	}
@@ -88,7 +88,7 @@ func TestParsePolicy(t *testing.T) {
 		string(Policy{Actions: numbered("a:", 1000), Resources: numbered("agent:id:", 201)}.JSON()),
 		string(Policy{Resources: numbered("agent:id:", 100000)}.JSON()),
 	} {
-		if _, err := ParsePolicy([]byte(text)); !fault.Has(err, fault.BadPolicy) {
+		if _, err := ParsePolicy([]byte(text)); !errcode.Has(err, errcode.BadPolicy) {
 			t.Errorf("%.80s: %v", text, err)
 		}
 	}
@@ -113,7 +113,7 @@ func TestMerge_Refused(t *testing.T) {
 		"too many pairs":         {Actions: one, Resources: numbered("agent:group:web&agent:id:", maxJoined+1)},
 		"too many bytes":         {Actions: numbered("a:", 1000), Resources: []string{"agent:id:" + strings.Repeat("1", 20<<10)}},
 	} {
-		if _, err := Merge(White, []Policy{p}); !fault.Has(err, fault.BadResources) {
+		if _, err := Merge(White, []Policy{p}); !errcode.Has(err, errcode.BadResources) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Decode decodes the JSON answer to a request, which is a result or an error. The
@@ -29,7 +29,7 @@ func Decode(data []byte, l Limits) (Outcome, error) {
 		}
 		return Outcome{Result: r}, nil
 	case outer.Has("__wazuh_exception__"):
-		e, ok := fault.ParseInner(outer.Get("__wazuh_exception__"), d.IDs)
+		e, ok := errcode.ParseInner(outer.Get("__wazuh_exception__"), d.IDs)
 		if !ok {
 			return Outcome{}, undecodable("an error of unknown form")
 		}
@@ -148,7 +148,7 @@ func (d decoder) failures(a *Affected, o Object) error {
 	}
 	left, united := d.IDs, newFailures()
 	for i, key := range keys {
-		e, ok := fault.ParseInner(key, d.IDs)
+		e, ok := errcode.ParseInner(key, d.IDs)
 		if !ok {
 			return undecodable("failed items: an error of unknown form")
 		}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // listed returns the JSON of an empty AffectedItemsWazuhResult with some members
@@ -47,10 +47,10 @@ func TestDecode_Affected(t *testing.T) {
 		Items:      []json.RawMessage{json.RawMessage(`{"id": "001", "n": [1, "]"]}`), json.RawMessage(`"002"`)},
 		SortFields: []string{"a.b"}, SortCasting: []string{"str"}, SortAscending: []bool{true, false, false, true, false},
 		Total: 7, Extra: Object{{"b", json.RawMessage("1")}, {"a", json.RawMessage("2")}}, AllMsg: "é",
-		Failed: []Failure{{Err: fault.New(fault.ManagerAgent, nil), IDs: []ID{TextID("1"), NumberID(1), TextID("2")}}},
+		Failed: []Failure{{Err: errcode.New(errcode.ManagerAgent, nil), IDs: []ID{TextID("1"), NumberID(1), TextID("2")}}},
 	}
 	want.Failed[0].Err.Title = ""
-	if diff := cmp.Diff(want, o.Result, sameID, cmp.Comparer(func(a, b *fault.Error) bool { return a.Code == b.Code })); diff != "" {
+	if diff := cmp.Diff(want, o.Result, sameID, cmp.Comparer(func(a, b *errcode.Error) bool { return a.Code == b.Code })); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -104,7 +104,7 @@ func TestDecode_Refused(t *testing.T) {
 			if err == nil || !strings.Contains(err.Error(), tc.want) {
 				t.Errorf("got %v, %v, want %q", o, err, tc.want)
 			}
-			if code := fault.From(err).Code; code != fault.Unspecified && code != fault.NotJSON {
+			if code := errcode.From(err).Code; code != errcode.Unspecified && code != errcode.NotJSON {
 				t.Errorf("number %d", code)
 			}
 		})
@@ -152,8 +152,8 @@ func TestDecode_Bounds(t *testing.T) {
 			}
 		})
 	}
-	e := fault.New(fault.PermissionDenied, nil)
-	e.IDs = fault.TextIDs("1", "2", "3")
+	e := errcode.New(errcode.PermissionDenied, nil)
+	e.IDs = errcode.TextIDs("1", "2", "3")
 	if o, err := Decode(e.JSON(), Limits{IDs: 2}); err != nil || len(o.Err.IDs) != 2 {
 		t.Errorf("%v, %v", o.Err, err)
 	}
@@ -163,7 +163,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte(listed(nil)), []byte(listed(map[string]string{
 		"affected_items": `[{"id": "001", "n": [1, "]"]}, "002"]`, "sort_fields": `["a.b"]`, "dikt": `{"b": 1, "a": "2", "c": [1], "d": {}}`,
 		"failed_items_keys": "[" + someError + "]", "failed_items_values": `[["1", 1]]`})))
-	f.Add(fault.New(fault.Unspecified, "reason").JSON(), []byte(listed(map[string]string{"affected_items": `[null, "x", 1e400, true]`})))
+	f.Add(errcode.New(errcode.Unspecified, "reason").JSON(), []byte(listed(map[string]string{"affected_items": `[null, "x", 1e400, true]`})))
 	f.Add([]byte(`{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": ["KO"], "result": {"a": "KO", "n": 1}}}}`),
 		[]byte(`{"__wazuh_result__": {"__class__": "WazuhResult", "__object__": {"str_priority": null, "result": {"a": "OK", "n": 1.5e9}}}}`))
 	f.Fuzz(func(t *testing.T, one, two []byte) {

@@ -3,19 +3,19 @@ package result
 import (
 	"slices"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Failure is an error and the IDs that failed with it. The order of the IDs doesn't
 // matter, and duplicates count once.
 type Failure struct {
-	Err *fault.Error
+	Err *errcode.Error
 	IDs []ID
 }
 
-// Fail records that ids failed with err. Errors with the same fault.Error.Identity
+// Fail records that ids failed with err. Errors with the same errcode.Error.Identity
 // share one entry.
-func (a *Affected) Fail(err *fault.Error, ids ...ID) {
+func (a *Affected) Fail(err *errcode.Error, ids ...ID) {
 	i := slices.IndexFunc(a.Failed, func(f Failure) bool { return f.Err == err })
 	if i < 0 {
 		i = slices.IndexFunc(a.Failed, func(f Failure) bool {

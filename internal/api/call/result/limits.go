@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -50,16 +50,16 @@ func (l Limits) check(data []byte) error {
 		return undecodable("nested deeper than %d", l.Depth)
 	}
 	if !utf8.Valid(data) {
-		return &fault.Error{Code: fault.NotJSON, Class: fault.ClassInternal, Extra: "not UTF-8"}
+		return &errcode.Error{Code: errcode.NotJSON, Class: errcode.ClassInternal, Extra: "not UTF-8"}
 	}
 	if !valid {
-		return &fault.Error{Code: fault.NotJSON, Class: fault.ClassInternal}
+		return &errcode.Error{Code: errcode.NotJSON, Class: errcode.ClassInternal}
 	}
 	return nil
 }
 
 // undecodable returns error 1000 for a result or other wire object that can't be decoded.
 // The reason is formatted as by fmt.Sprintf.
-func undecodable(format string, a ...any) *fault.Error {
-	return fault.New(fault.Unspecified, "result: "+fmt.Sprintf(format, a...))
+func undecodable(format string, a ...any) *errcode.Error {
+	return errcode.New(errcode.Unspecified, "result: "+fmt.Sprintf(format, a...))
 }

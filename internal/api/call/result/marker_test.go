@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestMarkers(t *testing.T) {
@@ -35,7 +35,7 @@ func TestMarkers(t *testing.T) {
 // A code marker inside an error must be accepted, because Wazuh nodes put exceptions into
 // an error's extra message.
 func TestAnswerHasCode_AcceptsErrors(t *testing.T) {
-	err := fault.New(fault.Unspecified, map[string]any{"__unhandled_exc__": map[string]any{"__class__": "OSError"}})
+	err := errcode.New(errcode.Unspecified, map[string]any{"__unhandled_exc__": map[string]any{"__class__": "OSError"}})
 	failed := new(Affected)
 	failed.Fail(err, TextID("001"))
 	for _, o := range []Outcome{{Err: err}, {Result: failed}} {

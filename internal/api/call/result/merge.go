@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Merge combines the outcomes of two nodes without modifying either
@@ -40,7 +40,7 @@ func Merge(a, b Outcome) Outcome {
 		return mismatch(a.Result, b.Result)
 	}
 	if err != nil {
-		return Outcome{Err: fault.Wrap(fault.Unspecified, nil, err)}
+		return Outcome{Err: errcode.Wrap(errcode.Unspecified, nil, err)}
 	}
 	return Outcome{Result: merged}
 }
@@ -51,7 +51,7 @@ func mismatch(a, b Result) Outcome {
 
 // mergeErrors returns a copy of the first error with the per-node errors and IDs of the
 // second added.
-func mergeErrors(a, b *fault.Error) *fault.Error {
+func mergeErrors(a, b *errcode.Error) *errcode.Error {
 	merged := *a
 	if len(b.NodeErrors) > 0 {
 		merged.NodeErrors = make(map[string]any, len(a.NodeErrors)+len(b.NodeErrors))
@@ -65,7 +65,7 @@ func mergeErrors(a, b *fault.Error) *fault.Error {
 // mergeFailure merges one node's result with another node's error. If r is a list of
 // affected items (*Affected) and the error names the IDs that failed, they are added to
 // r's failed items. Otherwise the error replaces the result.
-func mergeFailure(r Result, e *fault.Error) Outcome {
+func mergeFailure(r Result, e *errcode.Error) Outcome {
 	a, lists := r.(*Affected)
 	if !lists || len(e.IDs) == 0 || !e.HasIDs() {
 		return Outcome{Err: e}

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // itemsOf converts JSON texts to items.
@@ -84,7 +84,7 @@ func TestMerge_IncomparableItemsFail(t *testing.T) {
 	} {
 		a := &Affected{Items: itemsOf(`1`), SortCasting: []string{tc.casting}}
 		o := Merge(Outcome{Result: a}, Outcome{Result: &Affected{Items: itemsOf(tc.item)}})
-		if !fault.Has(o.Err, fault.Unspecified) || o.Err.Extra != nil {
+		if !errcode.Has(o.Err, errcode.Unspecified) || o.Err.Extra != nil {
 			t.Errorf("%s as %s: %v", tc.item, tc.casting, o)
 		}
 	}
@@ -154,13 +154,13 @@ func TestMerge_Plain(t *testing.T) {
 }
 
 func TestMerge_Errors(t *testing.T) {
-	forbidden := fault.New(fault.PermissionDenied, "Resource type: agent:id")
-	forbidden.IDs = fault.TextIDs("009", "010")
+	forbidden := errcode.New(errcode.PermissionDenied, "Resource type: agent:id")
+	forbidden.IDs = errcode.TextIDs("009", "010")
 	forbidden.NodeErrors = map[string]any{"w3": "a", "w4": "a"}
-	internal := fault.New(fault.ExecQueueMissing, nil)
+	internal := errcode.New(errcode.ExecQueueMissing, nil)
 	internal.NodeErrors = map[string]any{"w4": "b"}
-	internal.IDs = fault.TextIDs("011") // these IDs are not encoded, because this is an internal error
-	bare := fault.New(fault.UnknownAgent, nil)
+	internal.IDs = errcode.TextIDs("011") // these IDs are not encoded, because this is an internal error
+	bare := errcode.New(errcode.UnknownAgent, nil)
 	listed := &Affected{Items: itemsOf(`"001"`), Total: 1, AllMsg: "all"}
 	plain := &Plain{Body: json.RawMessage(`{}`)}
 	tests := []struct {
@@ -182,10 +182,10 @@ func TestMerge_Errors(t *testing.T) {
 		{"result and error without ids", Outcome{Result: listed}, Outcome{Err: bare}, func(o Outcome) bool { return o.Err == bare }},
 		{"result and error that cannot have ids", Outcome{Err: internal}, Outcome{Result: listed}, func(o Outcome) bool { return o.Err == internal }},
 		{"plain result and error", Outcome{Result: plain}, Outcome{Err: forbidden}, func(o Outcome) bool { return o.Err == forbidden }},
-		{"unlike results", Outcome{Result: plain}, Outcome{Result: listed}, func(o Outcome) bool { return fault.Has(o.Err, 1000) }},
-		{"unlike results, the other way", Outcome{Result: listed}, Outcome{Result: plain}, func(o Outcome) bool { return fault.Has(o.Err, 1000) }},
-		{"nothing", Outcome{}, Outcome{}, func(o Outcome) bool { return fault.Has(o.Err, 1000) }},
-		{"plain that is no object", Outcome{Result: &Plain{Body: json.RawMessage(`[]`)}}, Outcome{Result: plain}, func(o Outcome) bool { return fault.Has(o.Err, 1000) }},
+		{"unlike results", Outcome{Result: plain}, Outcome{Result: listed}, func(o Outcome) bool { return errcode.Has(o.Err, 1000) }},
+		{"unlike results, the other way", Outcome{Result: listed}, Outcome{Result: plain}, func(o Outcome) bool { return errcode.Has(o.Err, 1000) }},
+		{"nothing", Outcome{}, Outcome{}, func(o Outcome) bool { return errcode.Has(o.Err, 1000) }},
+		{"plain that is no object", Outcome{Result: &Plain{Body: json.RawMessage(`[]`)}}, Outcome{Result: plain}, func(o Outcome) bool { return errcode.Has(o.Err, 1000) }},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -219,8 +219,8 @@ func nodeAnswers() *rapid.Generator[[]*Affected] {
 		}
 		a.Total += rapid.IntRange(0, 100).Draw(t, "more")
 		for range rapid.IntRange(0, 3).Draw(t, "errors") {
-			code := rapid.SampledFrom([]fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive}).Draw(t, "code")
-			a.Fail(fault.New(code, nil), rapid.SliceOf(ids).Draw(t, "ids")...)
+			code := rapid.SampledFrom([]errcode.Code{errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentInactive}).Draw(t, "code")
+			a.Fail(errcode.New(code, nil), rapid.SliceOf(ids).Draw(t, "ids")...)
 		}
 		_ = a.Extra.Set("sum", rapid.Int32().Draw(t, "sum"))
 		return a

@@ -1,6 +1,6 @@
 package result
 
-import "testudo/internal/installation/fault"
+import "testudo/internal/installation/errcode"
 
 // Origin identifies the node on which a function ran, for use in error answers.
 type Origin struct {
@@ -23,18 +23,18 @@ const logFile = "WAZUH_HOME/logs/cluster.log"
 // (docs/internals/dapi.md#errors-and-merging). An error forwarded from another node
 // keeps its own `dapi_errors`.
 //
-// A *fault.Error keeps its class and code. Any other error becomes a generic error
+// A *errcode.Error keeps its class and code. Any other error becomes a generic error
 // 1000, because its text may contain details that the user must not see. So does an
 // error 1000 that has no extra message.
-func (o Origin) Blame(err error) *fault.Error {
+func (o Origin) Blame(err error) *errcode.Error {
 	node := UnknownNode
 	if o.Readable {
 		node = o.Node
 	}
-	e, numbered := fault.As(err)
-	if !numbered || e.Code == fault.Unspecified && e.Extra == nil && len(e.NodeErrors) == 0 {
+	e, numbered := errcode.As(err)
+	if !numbered || e.Code == errcode.Unspecified && e.Extra == nil && len(e.NodeErrors) == 0 {
 		entry := map[string]any{"error": "Wazuh Internal Error. See log for more detail"}
-		return &fault.Error{Code: fault.Unspecified, Class: fault.ClassInternal,
+		return &errcode.Error{Code: errcode.Unspecified, Class: errcode.ClassInternal,
 			NodeErrors: map[string]any{node: entry}, Err: err}
 	}
 	blamed := *e
@@ -43,7 +43,7 @@ func (o Origin) Blame(err error) *fault.Error {
 		return &blamed
 	}
 	entry := map[string]any{"error": e.Message()}
-	if e.Class == fault.ClassInternal || e.Class == fault.ClassCluster {
+	if e.Class == errcode.ClassInternal || e.Class == errcode.ClassCluster {
 		entry["logfile"] = logFile
 	}
 	blamed.NodeErrors = map[string]any{node: entry}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // The slices that Outcome.Pieces returns must add up to the output of Outcome.JSON.
@@ -20,14 +20,14 @@ func TestOutcome_Pieces(t *testing.T) {
 		for _, item := range items {
 			a.Items = append(a.Items, []byte(item))
 		}
-		a.Fail(fault.New(fault.UnknownAgent, nil), TextID("007"))
+		a.Fail(errcode.New(errcode.UnknownAgent, nil), TextID("007"))
 		return a
 	}
 	for name, c := range map[string]struct {
 		outcome Outcome
 		pieces  int
 	}{
-		"error":          {Outcome{Err: fault.New(fault.UnknownAgent, nil)}, 1},
+		"error":          {Outcome{Err: errcode.New(errcode.UnknownAgent, nil)}, 1},
 		"neither":        {Outcome{}, 1},
 		"no items":       {Outcome{Result: list()}, 1},
 		"short list":     {Outcome{Result: list("1", "2")}, 1},

@@ -4,18 +4,18 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
 // ID names one resource, such as an agent or a rule.
-type ID = fault.ID
+type ID = errcode.ID
 
 // TextID returns an ID that is encoded as a string, such as agent "001".
-func TextID(text string) ID { return fault.TextID(text) }
+func TextID(text string) ID { return errcode.TextID(text) }
 
 // NumberID returns an ID that is encoded as a number, such as a rule's ID.
-func NumberID(n int64) ID { return fault.NumberID(n) }
+func NumberID(n int64) ID { return errcode.NumberID(n) }
 
 // Result is the successful return value of an API function: *Plain or *Affected.
 type Result interface{ isResult() }
@@ -93,7 +93,7 @@ func (a *Affected) Add(item any) error {
 // Outcome is the answer to a request: a result or an error, never both.
 type Outcome struct {
 	Result Result
-	Err    *fault.Error
+	Err    *errcode.Error
 }
 
 // Size returns the size of the result in bytes: the body of a Plain, or all items of an

@@ -10,7 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // sameID makes cmp compare IDs with ==.
@@ -23,10 +23,10 @@ func TestAffected_AsOnTheWire(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	absent := fault.New(fault.UnknownAgent, nil)
+	absent := errcode.New(errcode.UnknownAgent, nil)
 	a.Fail(absent, TextID("099"))
-	a.Fail(fault.New(fault.RuleAbsent, nil), NumberID(5500), NumberID(5500))
-	a.Fail(fault.New(fault.UnknownAgent, nil), TextID("098"), TextID("099"))
+	a.Fail(errcode.New(errcode.RuleAbsent, nil), NumberID(5500), NumberID(5500))
+	a.Fail(errcode.New(errcode.UnknownAgent, nil), TextID("098"), TextID("099"))
 	if err := a.Extra.Set("older_than", "7d"); err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func TestPlain_AsOnTheWire(t *testing.T) {
 
 func TestOutcome_EmptyEncodesAsError(t *testing.T) {
 	o, err := Decode(Outcome{}.JSON(), Limits{})
-	if err != nil || !fault.Has(o.Err, fault.Unspecified) {
+	if err != nil || !errcode.Has(o.Err, errcode.Unspecified) {
 		t.Errorf("%v, %v", o, err)
 	}
 }
@@ -96,11 +96,11 @@ func TestOf(t *testing.T) {
 		})
 	}
 	for _, v := range []any{1, []string{"a"}, nil, "[1]", "12"} {
-		if o := Of(v); !fault.Has(o.Err, fault.Unspecified) || o.Result != nil {
+		if o := Of(v); !errcode.Has(o.Err, errcode.Unspecified) || o.Result != nil {
 			t.Errorf("%v: %v", v, o)
 		}
 	}
-	numbered := fault.New(fault.UnknownAgent, nil)
+	numbered := errcode.New(errcode.UnknownAgent, nil)
 	if o := Of(numbered); o.Err != numbered {
 		t.Errorf("%v", o)
 	}
@@ -147,30 +147,30 @@ func TestBlame(t *testing.T) {
 		}
 		return map[string]any{node: e}
 	}
-	foreign := fault.New(fault.UnknownAgent, nil)
+	foreign := errcode.New(errcode.UnknownAgent, nil)
 	foreign.NodeErrors = map[string]any{"w1": "kept"}
 	tests := []struct {
 		name   string
 		err    error
 		origin Origin
-		code   fault.Code
-		class  fault.Class
+		code   errcode.Code
+		class  errcode.Class
 		nodes  map[string]any
 	}{
-		{"request", fault.New(fault.UnknownAgent, nil), Origin{"m3", true}, 1701, fault.ClassNotFound, entry("m3", "Agent does not exist", false)},
-		{"wrapped", fmt.Errorf("restart: %w", fault.New(fault.GroupExists, "g1")), Origin{"m3", true}, 1711, fault.ClassBadRequest,
+		{"request", errcode.New(errcode.UnknownAgent, nil), Origin{"m3", true}, 1701, errcode.ClassNotFound, entry("m3", "Agent does not exist", false)},
+		{"wrapped", fmt.Errorf("restart: %w", errcode.New(errcode.GroupExists, "g1")), Origin{"m3", true}, 1711, errcode.ClassBadRequest,
 			entry("m3", "The group already exists: g1", false)},
-		{"internal", fault.New(fault.ExecQueueMissing, nil), Origin{"w3", true}, 1901, fault.ClassInternal,
+		{"internal", errcode.New(errcode.ExecQueueMissing, nil), Origin{"w3", true}, 1901, errcode.ClassInternal,
 			entry("w3", "'execq' socket has not been created", true)},
-		{"cluster", fault.New(fault.UnknownNode, "w9"), Origin{"w3", true}, 3022, fault.ClassCluster, entry("w3", "Unknown node ID: w9", true)},
-		{"with a reason", fault.New(fault.Unspecified, "reason"), Origin{"w3", true}, 1000, fault.ClassInternal,
+		{"cluster", errcode.New(errcode.UnknownNode, "w9"), Origin{"w3", true}, 3022, errcode.ClassCluster, entry("w3", "Unknown node ID: w9", true)},
+		{"with a reason", errcode.New(errcode.Unspecified, "reason"), Origin{"w3", true}, 1000, errcode.ClassInternal,
 			entry("w3", "Wazuh Internal Error: reason", true)},
-		{"without a reason", fault.Wrap(fault.Unspecified, nil, errors.New("open /secret")), Origin{"w3", true}, 1000, fault.ClassInternal,
+		{"without a reason", errcode.Wrap(errcode.Unspecified, nil, errors.New("open /secret")), Origin{"w3", true}, 1000, errcode.ClassInternal,
 			entry("w3", unexpected, false)},
-		{"any other", errors.New("open /secret"), Origin{"w3", true}, 1000, fault.ClassInternal, entry("w3", unexpected, false)},
-		{"node that the user may not know", fault.New(fault.UnknownAgent, nil), Origin{"m3", false}, 1701, fault.ClassNotFound,
+		{"any other", errors.New("open /secret"), Origin{"w3", true}, 1000, errcode.ClassInternal, entry("w3", unexpected, false)},
+		{"node that the user may not know", errcode.New(errcode.UnknownAgent, nil), Origin{"m3", false}, 1701, errcode.ClassNotFound,
 			entry("unknown-node", "Agent does not exist", false)},
-		{"from another node", foreign, Origin{"m3", true}, 1701, fault.ClassNotFound, map[string]any{"w1": "kept"}},
+		{"from another node", foreign, Origin{"m3", true}, 1701, errcode.ClassNotFound, map[string]any{"w1": "kept"}},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Time is a timestamp with microsecond precision that is encoded as
@@ -159,21 +159,21 @@ func isName(s string) bool {
 }
 
 // Of converts a function's return value to an Outcome. It accepts a Result, a
-// *fault.Error, a value that encodes to a JSON object, or a string. A string that holds
+// *errcode.Error, a value that encodes to a JSON object, or a string. A string that holds
 // a JSON object is used as the body; a string that isn't JSON becomes {"message": …}.
 // Anything else gives error 1000.
 func Of(v any) Outcome {
 	switch v := v.(type) {
 	case Result:
 		return Outcome{Result: v}
-	case *fault.Error:
+	case *errcode.Error:
 		return Outcome{Err: v}
 	case string:
 		return ofText(v)
 	}
 	plain, err := NewPlain(v)
 	if err != nil {
-		return Outcome{Err: fault.Wrap(fault.Unspecified, fmt.Sprintf("the result is a %T, not an object", v), err)}
+		return Outcome{Err: errcode.Wrap(errcode.Unspecified, fmt.Sprintf("the result is a %T, not an object", v), err)}
 	}
 	return Outcome{Result: plain}
 }
@@ -183,7 +183,7 @@ func ofText(s string) Outcome {
 		return Outcome{Result: &Plain{Body: json.RawMessage(s)}}
 	}
 	if json.Valid([]byte(s)) {
-		return Outcome{Err: fault.New(fault.Unspecified, "the result is text that holds JSON, but not an object")}
+		return Outcome{Err: errcode.New(errcode.Unspecified, "the result is text that holds JSON, but not an object")}
 	}
 	return Of(map[string]string{"message": s})
 }

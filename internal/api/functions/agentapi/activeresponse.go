@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 )
@@ -67,7 +67,7 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 	if err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent)
 	return r, nil
 }
 
@@ -110,14 +110,14 @@ func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	}
 	custom := a.Custom || strings.HasPrefix(a.Command, "!") && !x.cfg.Reader.cfg.Release.Get().HasCustomCommands()
 	if !custom && !slices.Contains(listed, a.Command) {
-		return "", fault.New(fault.CommandUnknown, nil)
+		return "", errcode.New(errcode.CommandUnknown, nil)
 	}
 	arguments := "- -"
 	if len(a.Arguments) > 0 {
 		arguments = strings.Join(a.Arguments, " ")
 	}
 	if strings.ContainsFunc(arguments, unicode.IsControl) {
-		return "", fault.New(fault.QueueMessage, "control characters in an argument")
+		return "", errcode.New(errcode.QueueMessage, "control characters in an argument")
 	}
 	return a.Command + " " + arguments, nil
 }
@@ -126,11 +126,11 @@ func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 // directory of active response programs.
 func checkCommand(a commandArgs) error {
 	if a.Command == "" {
-		return fault.New(fault.CommandMissing, nil)
+		return errcode.New(errcode.CommandMissing, nil)
 	}
 	name, _ := strings.CutPrefix(a.Command, "!")
 	if !fs.ValidPath(name) || name == "." || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f || r == '\\' }) {
-		return fault.New(fault.CommandUnknown, nil)
+		return errcode.New(errcode.CommandUnknown, nil)
 	}
 	return nil
 }
@@ -141,15 +141,15 @@ func (x *Changes) commands() (names []string, err error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fault.Wrap(fault.FileUnreadable, commandsFile, err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, commandsFile, err)
 	}
 	defer file.Close()
 	content, err := io.ReadAll(io.LimitReader(file, maxCommandsBytes+1))
 	if len(content) > maxCommandsBytes {
-		return nil, fault.New(fault.FileUnreadable, commandsFile+" is larger than 1 MiB")
+		return nil, errcode.New(errcode.FileUnreadable, commandsFile+" is larger than 1 MiB")
 	}
 	if err != nil {
-		return nil, fault.Wrap(fault.FileUnreadable, commandsFile, err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, commandsFile, err)
 	}
 	for line := range strings.Lines(string(content)) {
 		if name, _, ok := strings.Cut(line, " "); ok {

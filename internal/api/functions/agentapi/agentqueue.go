@@ -12,7 +12,7 @@ import (
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
@@ -33,7 +33,7 @@ func (x *Changes) dialQueue() (*agentQueue, error) {
 		deadline: time.Now().Add(x.cfg.SendTimeout),
 	}
 	if err := l.socket.Connect(); err != nil {
-		return nil, fault.Wrap(fault.QueueUnreachable, layout.AgentResponseSocket, err)
+		return nil, errcode.Wrap(errcode.QueueUnreachable, layout.AgentResponseSocket, err)
 	}
 	return l, nil
 }
@@ -48,18 +48,18 @@ func (l *agentQueue) send(ctx context.Context, text string) error {
 		return l.broken
 	}
 	if len(text) > envelope.MaxMessage { // the socket would accept it, but the daemon would drop it
-		return fault.New(fault.QueueMessage, "message too long for an agent")
+		return errcode.New(errcode.QueueMessage, "message too long for an agent")
 	}
 	err := l.socket.Send(ctx, []byte(text), time.Until(l.deadline))
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, syscall.EMSGSIZE):
-		return fault.Wrap(fault.QueueMessage, "message too long for the queue", err)
+		return errcode.Wrap(errcode.QueueMessage, "message too long for the queue", err)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		l.broken = fault.Wrap(fault.QueueSend, layout.AgentResponseSocket+" is full", err)
+		l.broken = errcode.Wrap(errcode.QueueSend, layout.AgentResponseSocket+" is full", err)
 	default:
-		l.broken = fault.Wrap(fault.QueueSend, layout.AgentResponseSocket, err)
+		l.broken = errcode.Wrap(errcode.QueueSend, layout.AgentResponseSocket, err)
 	}
 	return l.broken
 }
@@ -85,7 +85,7 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 			return context.Cause(ctx)
 		}
 		if err != nil {
-			r.Fail(fault.From(err), fault.TextID(a.id.String()))
+			r.Fail(errcode.From(err), errcode.TextID(a.id.String()))
 			continue
 		}
 		reached = append(reached, a.id)
@@ -98,7 +98,7 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 func keepActive(r *result.Affected, all []agentState) []agentState {
 	return slices.DeleteFunc(all, func(a agentState) bool {
 		if a.status != agent.Active {
-			fail(r, fault.AgentInactive, a.id.String())
+			fail(r, errcode.AgentInactive, a.id.String())
 			return true
 		}
 		return false

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -72,7 +72,7 @@ type Config struct {
 	Tasks    query.SQLQuerier // the task database; nil if there is none
 	Now      func() time.Time // defaults to time.Now
 
-	Release *release.Current // the version that the node presents
+	Release *wazuhversion.Current // the version that the node presents
 
 	// IsCatchingUp, if not nil, reports whether the node may still lack agents or their groups.
 	IsCatchingUp func() bool

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // syncRequired is the sync status of an agent whose groups must be sent to the workers.
@@ -41,7 +41,7 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 		return nil, err
 	}
 	if !x.isGroup(group) {
-		return nil, fault.New(fault.GroupAbsent, nil)
+		return nil, errcode.New(errcode.GroupAbsent, nil)
 	}
 	r := newAssignResult(group, a.Replace)
 	w, err := x.beginMembership(ctx, s, r)
@@ -51,7 +51,7 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 	defer w.unlock()
 	// Check again under the lock, or ensureRow would bring back a group that was just deleted.
 	if !x.isGroup(group) {
-		return nil, fault.New(fault.GroupAbsent, nil)
+		return nil, errcode.New(errcode.GroupAbsent, nil)
 	}
 	mode := agentdb.GroupsAppend
 	if a.Replace {
@@ -67,10 +67,10 @@ func (x *Changes) assignAgents(ctx context.Context, c *dapi.Call, a assignArgs) 
 	}
 	x.ensureRow(ctx, w.db, group)
 	in := func(now []string) bool { return slices.Contains(now, group) && (!a.Replace || len(now) == 1) }
-	if err := w.set(ctx, r, mode, data, fault.TooManyGroups, in); err != nil {
+	if err := w.set(ctx, r, mode, data, errcode.TooManyGroups, in); err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AlreadyInGroup, fault.SingleGroup)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent, errcode.AlreadyInGroup, errcode.SingleGroup)
 	return r, nil
 }
 
@@ -109,20 +109,20 @@ func newAssignResult(group string, replace bool) *result.Affected {
 // code. The parameter "has" lists the agent's current groups. If replace is set, the
 // agent would leave all of them, so each must be in "leavable", the groups that it may
 // be removed from.
-func mayJoin(has []string, group string, replace bool, leavable []string) (fault.Code, bool) {
+func mayJoin(has []string, group string, replace bool, leavable []string) (errcode.Code, bool) {
 	if replace {
 		for _, g := range has {
 			if !slices.Contains(leavable, g) {
-				return fault.SingleGroup, false
+				return errcode.SingleGroup, false
 			}
 		}
 		return 0, true
 	}
 	switch {
 	case slices.Contains(has, group):
-		return fault.AlreadyInGroup, false
+		return errcode.AlreadyInGroup, false
 	case len(has) >= agent.MaxGroups:
-		return fault.TooManyGroups, false
+		return errcode.TooManyGroups, false
 	}
 	return 0, true
 }
@@ -159,7 +159,7 @@ func (x *Changes) beginMembership(ctx context.Context, s *scope, r *result.Affec
 		if _, ok := w.groups[id]; ok {
 			w.ids = append(w.ids, id)
 		} else {
-			fail(r, fault.UnknownAgent, id.String())
+			fail(r, errcode.UnknownAgent, id.String())
 		}
 	}
 	return w, nil
@@ -172,7 +172,7 @@ func (x *Changes) beginMembership(ctx context.Context, s *scope, r *result.Affec
 //   - An agent whose groups asWanted rejects fails with the error code given as
 //     "otherwise".
 //   - All other agents succeeded.
-func (w *membership) set(ctx context.Context, r *result.Affected, mode string, data []agentdb.AgentGroups, otherwise fault.Code, asWanted func(now []string) bool) error {
+func (w *membership) set(ctx context.Context, r *result.Affected, mode string, data []agentdb.AgentGroups, otherwise errcode.Code, asWanted func(now []string) bool) error {
 	if len(data) == 0 {
 		return nil
 	}
@@ -195,7 +195,7 @@ func (w *membership) set(ctx context.Context, r *result.Affected, mode string, d
 		has, ok := now[id]
 		switch {
 		case !ok:
-			fail(r, fault.UnknownAgent, id.String())
+			fail(r, errcode.UnknownAgent, id.String())
 		case !asWanted(has):
 			fail(r, otherwise, id.String())
 		default:

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 )
@@ -135,7 +135,7 @@ func (x *Changes) agentFunctions() []dapi.Function {
 // memberships returns cfg.Groups, or error 2005 if it is nil.
 func (x *Changes) memberships() (Memberships, error) {
 	if x.cfg.Groups == nil {
-		return nil, fault.New(fault.DatabaseUnreachable, nil)
+		return nil, errcode.New(errcode.DatabaseUnreachable, nil)
 	}
 	return x.cfg.Groups, nil
 }
@@ -155,7 +155,7 @@ func (x *Changes) lockGroups(ctx context.Context) (done func(), err error) {
 // master's, so the next synchronisation would undo any change.
 func requireMaster(c *dapi.Call) error {
 	if !c.Master {
-		return fault.New(fault.Unspecified, "groups and agents can only be changed on the master, and "+c.Node+" is a worker")
+		return errcode.New(errcode.Unspecified, "groups and agents can only be changed on the master, and "+c.Node+" is a worker")
 	}
 	return nil
 }

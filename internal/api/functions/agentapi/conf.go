@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/call/redact"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/ossecjson"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
 )
@@ -76,7 +76,7 @@ func (a *API) agentConfPage(text []byte, req *query.Request) (result.Object, err
 	if err != nil {
 		read, problem := rulexml.ParseStrict(text) // fall back to the parser that agents use
 		if problem != nil || len(read) == 0 || errors.Is(err, ossecxml.ErrLimit) {
-			return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
+			return nil, errcode.Wrap(errcode.UnknownComponent, err.Error(), err)
 		}
 		roots = ossecjson.FromDaemon(read)
 	}
@@ -100,7 +100,7 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 		return nil, err
 	}
 	if name != path.Base(name) || name == "." || name == ".." || name == "/" {
-		return nil, fault.New(fault.FileAbsent, name)
+		return nil, errcode.New(errcode.FileAbsent, name)
 	}
 	file := path.Join(layout.SharedDir, group, name)
 	if _, err := a.cfg.Home.Lstat(file); isNotExist(err) && name == arConfFile {
@@ -108,18 +108,18 @@ func (a *API) groupFile(c *dapi.Call, groups []string, name string) ([]byte, err
 	}
 	info, err := a.cfg.Home.Stat(file)
 	if err != nil || !info.Mode().IsRegular() {
-		return nil, fault.Wrap(fault.FileAbsent, file, err)
+		return nil, errcode.Wrap(errcode.FileAbsent, file, err)
 	}
 	f, err := a.cfg.Home.Open(file)
 	if err != nil {
-		return nil, fault.Wrap(fault.FileAbsent, file, err)
+		return nil, errcode.Wrap(errcode.FileAbsent, file, err)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxGroupFileBytes+1))
 	if err = errors.Join(err, f.Close()); err != nil {
-		return nil, fault.Wrap(fault.FileUnreadable, file, err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, file, err)
 	}
 	if len(text) > maxGroupFileBytes {
-		return nil, fault.New(fault.FileUnreadable, fmt.Sprintf("%s is larger than %d MiB", file, maxGroupFileBytes>>20))
+		return nil, errcode.New(errcode.FileUnreadable, fmt.Sprintf("%s is larger than %d MiB", file, maxGroupFileBytes>>20))
 	}
 	return bytes.ToValidUTF8(text, []byte("\uFFFD")), nil
 }
@@ -164,7 +164,7 @@ func (a *API) fileConf(_ context.Context, c *dapi.Call, args fileConfArgs) (resu
 	}
 	lines := max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
 	if kind != typeConf && lines > maxParsedLines {
-		return nil, fault.New(fault.InvalidFileType, fmt.Sprintf("more than %d lines; ask for the raw text", maxParsedLines))
+		return nil, errcode.New(errcode.InvalidFileType, fmt.Sprintf("more than %d lines; ask for the raw text", maxParsedLines))
 	}
 	switch kind {
 	case typeConf:
@@ -211,7 +211,7 @@ func fileType(name string, asked query.Values) (string, error) {
 	if len(asked) > 0 && asked[0] != "" {
 		known := []string{typeConf, typeFiles, typeTrojans, typeRCL}
 		if !slices.Contains(known, asked[0]) {
-			return "", fault.New(fault.InvalidFileType, asked[0]+". Valid types: "+strings.Join(known, ", "))
+			return "", errcode.New(errcode.InvalidFileType, asked[0]+". Valid types: "+strings.Join(known, ", "))
 		}
 		return asked[0], nil
 	}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
@@ -63,7 +63,7 @@ func (x *Changes) deleteAgents(ctx context.Context, c *dapi.Call, a deleteArgs) 
 	if err := addAffected(r, gone); err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AgentFiltered)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentFiltered)
 	return r, nil
 }
 
@@ -72,7 +72,7 @@ func (x *Changes) probeEnrolment(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, x.cfg.SocketTimeout)
 	defer cancel()
 	if err := unixsock.Probe(ctx, filepath.Join(x.cfg.Dir, layout.EnrolSocket)); err != nil {
-		return fault.Wrap(fault.RegistrarAbsent, nil, err)
+		return errcode.Wrap(errcode.RegistrarAbsent, nil, err)
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func (x *Changes) deleteEach(ctx context.Context, r *result.Affected, ids []agen
 		if failures[i] == nil {
 			gone = append(gone, id)
 		} else {
-			r.Fail(fault.From(failures[i]), fault.TextID(id.String()))
+			r.Fail(errcode.From(failures[i]), errcode.TextID(id.String()))
 		}
 	}
 	return gone, nil
@@ -131,9 +131,9 @@ func (x *Changes) deleteOne(ctx context.Context, id agent.ID, purge bool) (failu
 	_, failure = x.askEnrolment(ctx, request, func(r *enrolment.Refusal) error {
 		refused = true
 		if r.Code == enrolment.CodeUnknownID {
-			return fault.New(fault.UnknownAgent, nil)
+			return errcode.New(errcode.UnknownAgent, nil)
 		}
-		return fault.New(fault.RemoveFailed, r.Text)
+		return errcode.New(errcode.RemoveFailed, r.Text)
 	})
 	return failure, refused
 }
@@ -175,7 +175,7 @@ func (x *Changes) matching(ctx context.Context, r *result.Affected, ids []agent.
 		if matched[id] {
 			kept = append(kept, id)
 		} else {
-			fail(r, fault.AgentFiltered, id.String())
+			fail(r, errcode.AgentFiltered, id.String())
 		}
 	}
 	return kept, nil

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/unixsock"
@@ -39,11 +39,11 @@ func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, r
 	answer, err := registrar.Ask(ctx, x.cfg.Dir, x.cfg.SocketTimeout, request)
 	switch {
 	case unixsock.IsDialError(err):
-		return enrolment.Answer{}, fault.Wrap(fault.RegistrarAbsent, nil, err)
+		return enrolment.Answer{}, errcode.Wrap(errcode.RegistrarAbsent, nil, err)
 	case err != nil:
-		return enrolment.Answer{}, fault.Wrap(fault.SocketIO, layout.EnrolSocket, err)
+		return enrolment.Answer{}, errcode.Wrap(errcode.SocketIO, layout.EnrolSocket, err)
 	case answer.Refusal != nil && answer.Refusal.Code == enrolment.CodeMasterChanged:
-		return enrolment.Answer{}, fault.New(fault.MasterChanged, nil)
+		return enrolment.Answer{}, errcode.New(errcode.MasterChanged, nil)
 	case answer.Refusal != nil:
 		return enrolment.Answer{}, refusal(answer.Refusal)
 	}
@@ -85,16 +85,16 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 	made, err := x.askEnrolment(ctx, enrolment.Message{Function: enrolment.FunctionAdd, Arguments: wanted}, func(r *enrolment.Refusal) error {
 		switch r.Code {
 		case enrolment.CodeNameUsed:
-			return fault.New(fault.AgentNameTaken, wanted.Name)
+			return errcode.New(errcode.AgentNameTaken, wanted.Name)
 		case enrolment.CodeAddressUsed, enrolment.CodeNoAddress:
-			return fault.New(fault.AgentAddressTaken, wanted.IP)
+			return errcode.New(errcode.AgentAddressTaken, wanted.IP)
 		case enrolment.CodeIDUsed:
-			return fault.New(fault.AgentIDTaken, wanted.ID)
+			return errcode.New(errcode.AgentIDTaken, wanted.ID)
 		}
-		return fault.New(fault.RegisterFailed, r.Text)
+		return errcode.New(errcode.RegisterFailed, r.Text)
 	})
 	if err == nil && made.ID == "" {
-		err = fault.Wrap(fault.SocketIO, layout.EnrolSocket, enrolment.ErrAnswer)
+		err = errcode.Wrap(errcode.SocketIO, layout.EnrolSocket, enrolment.ErrAnswer)
 	}
 	if err != nil {
 		return nil, err
@@ -111,12 +111,12 @@ func (x *Changes) addAgent(ctx context.Context, c *dapi.Call, a addArgs) (result
 func (a addArgs) check() (n enrolment.Arguments, err error) {
 	wrong := func(argument, meaning string) (enrolment.Arguments, error) {
 		reason := fmt.Sprintf("argument %q is not a valid %s", argument, meaning)
-		return enrolment.Arguments{}, &fault.Error{Code: fault.RegisterFailed, Class: fault.ClassBadRequest, Extra: reason}
+		return enrolment.Arguments{}, &errcode.Error{Code: errcode.RegisterFailed, Class: errcode.ClassBadRequest, Extra: reason}
 	}
 	n.Name = a.Name
 	switch {
 	case len(a.Name) > maxAgentName:
-		return n, fault.New(fault.AgentNameLong, nil)
+		return n, errcode.New(errcode.AgentNameLong, nil)
 	case !agentName.MatchString(a.Name), agent.CheckName(a.Name) != nil:
 		return wrong("name", "agent name")
 	}
@@ -125,7 +125,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 		n.IP = *a.IP
 	}
 	if _, err := enrolment.ParseAddress(n.IP); err != nil {
-		return n, fault.New(fault.AgentAddressTaken, n.IP)
+		return n, errcode.New(errcode.AgentAddressTaken, n.IP)
 	}
 	if a.ID != nil {
 		id, err := agent.ParseID(*a.ID)
@@ -136,7 +136,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 	}
 	if a.Key != nil {
 		if len(*a.Key) < minKeyLength {
-			return n, fault.New(fault.AgentKeyShort, nil)
+			return n, errcode.New(errcode.AgentKeyShort, nil)
 		}
 		if !enrolKey.MatchString(*a.Key) {
 			return wrong("key", "agent key")

@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 )
@@ -70,13 +70,13 @@ func (x *Changes) enrolled(texts []string, r *result.Affected) ([]agent.ID, erro
 		return nil, err
 	}
 	if slices.Contains(texts, agent.Manager.String()) {
-		fail(r, fault.ManagerAgent, agent.Manager.String())
+		fail(r, errcode.ManagerAgent, agent.Manager.String())
 	}
 	ids := make([]agent.ID, 0, len(texts))
 	for _, text := range texts {
 		switch id, ok := lookupID(have, text); {
 		case !ok:
-			fail(r, fault.UnknownAgent, text)
+			fail(r, errcode.UnknownAgent, text)
 		case id != agent.Manager:
 			ids = append(ids, id)
 		}

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -33,7 +33,7 @@ func (f *fakeForeign) SQL(ctx context.Context, statement string) ([]byte, error)
 	}
 	p, err := f.Store.SQL(ctx, statement, false)
 	if err == nil && len(p.JSON) > f.maxReply {
-		return nil, fault.New(fault.DatabaseTooLarge, nil)
+		return nil, errcode.New(errcode.DatabaseTooLarge, nil)
 	}
 	return p.JSON, err
 }
@@ -75,20 +75,20 @@ func TestExternal_Paging(t *testing.T) {
 
 func TestExternal_Errors(t *testing.T) {
 	w := newFixture(t, "m3", allInDatabase)
-	away := fault.New(fault.DatabaseUnreachable, "queue/db/wdb")
+	away := errcode.New(errcode.DatabaseUnreachable, "queue/db/wdb")
 	for name, c := range map[string]struct {
 		db   fakeForeign
 		args string
-		want fault.Code
+		want errcode.Code
 	}{
-		"unreachable":           {fakeForeign{err: away}, `{}`, fault.DatabaseUnreachable},
-		"no rows in the answer": {fakeForeign{reply: "nonsense"}, `{}`, fault.DatabaseRead},
-		"a row that never fits": {fakeForeign{maxReply: 10}, `{}`, fault.DatabaseTooLarge},
-		"statement too long":    {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", 65000) + `", "negation": false}}`, fault.DatabaseRefused},
+		"unreachable":           {fakeForeign{err: away}, `{}`, errcode.DatabaseUnreachable},
+		"no rows in the answer": {fakeForeign{reply: "nonsense"}, `{}`, errcode.DatabaseRead},
+		"a row that never fits": {fakeForeign{maxReply: 10}, `{}`, errcode.DatabaseTooLarge},
+		"statement too long":    {fakeForeign{maxReply: 1 << 20}, `{"search": {"value": "` + strings.Repeat("x", 65000) + `", "negation": false}}`, errcode.DatabaseRefused},
 	} {
 		c.db.Store = w.store
 		_, err := run(t, New(Config{Home: w.root, Database: External{&c.db}}), "get_agents", c.args)
-		if f, ok := errors.AsType[*fault.Error](err); !ok || f.Code != c.want {
+		if f, ok := errors.AsType[*errcode.Error](err); !ok || f.Code != c.want {
 			t.Errorf("%s: %v, want error %d", name, err, c.want)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -39,17 +39,17 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 	}
 	defer done()
 	if strings.EqualFold(a.Group, agent.DefaultGroup) {
-		return nil, fault.New(fault.GroupExists, a.Group)
+		return nil, errcode.New(errcode.GroupExists, a.Group)
 	}
 	switch err := groups.Create(x.cfg.Home, a.Group); {
 	case errors.Is(err, groups.ErrName):
-		return nil, fault.Wrap(fault.BadGroupID, nil, err)
+		return nil, errcode.Wrap(errcode.BadGroupID, nil, err)
 	case errors.Is(err, groups.ErrReserved):
-		return nil, fault.Wrap(fault.GroupReserved, a.Group, err)
+		return nil, errcode.Wrap(errcode.GroupReserved, a.Group, err)
 	case errors.Is(err, groups.ErrExists):
-		return nil, fault.Wrap(fault.GroupExists, a.Group, err)
+		return nil, errcode.Wrap(errcode.GroupExists, a.Group, err)
 	case err != nil:
-		return nil, fault.Wrap(fault.FileUnreadable, layout.SharedDir+"/"+a.Group, err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, layout.SharedDir+"/"+a.Group, err)
 	}
 	c.Wrote(layout.SharedDir + "/" + a.Group)
 	if db, err := x.memberships(); err == nil {
@@ -106,11 +106,11 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 		}
 		switch {
 		case errors.Is(err, groups.ErrDefault):
-			fail(r, fault.GroupDefault, name)
+			fail(r, errcode.GroupDefault, name)
 		case errors.Is(err, groups.ErrNotFound), errors.Is(err, groups.ErrName):
-			fail(r, fault.GroupAbsent, name)
+			fail(r, errcode.GroupAbsent, name)
 		case err != nil:
-			r.Fail(fault.Wrap(fault.FileUnreadable, layout.SharedDir+"/"+name, err), fault.TextID(name))
+			r.Fail(errcode.Wrap(errcode.FileUnreadable, layout.SharedDir+"/"+name, err), errcode.TextID(name))
 		default:
 			gone = append(gone, name)
 			c.Wrote(layout.SharedDir + "/" + name)
@@ -123,7 +123,7 @@ func (x *Changes) deleteGroups(ctx context.Context, c *dapi.Call, a deleteGroups
 			return nil, err
 		}
 	}
-	s.finish(r, fault.GroupAbsent, fault.GroupDefault)
+	s.finish(r, errcode.GroupAbsent, errcode.GroupDefault)
 	return r, nil
 }
 

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -62,7 +62,7 @@ func (a *API) firstGroup(c *dapi.Call, action string, named []string) (string, e
 		return "", err
 	}
 	if !groups.Exists(a.cfg.Home, v.Allowed[0]) {
-		return "", fault.New(fault.GroupAbsent, nil)
+		return "", errcode.New(errcode.GroupAbsent, nil)
 	}
 	return v.Allowed[0], nil
 }
@@ -126,11 +126,11 @@ func (a *API) wantedGroups(c *dapi.Call, named []string, r *result.Affected) (fu
 	for _, name := range v.Allowed {
 		allowed[name] = true
 		if named != nil && !groups.Exists(a.cfg.Home, name) {
-			r.Fail(fault.New(fault.GroupAbsent, nil), fault.TextID(name))
+			r.Fail(errcode.New(errcode.GroupAbsent, nil), errcode.TextID(name))
 		}
 	}
 	if len(v.Denied) > 0 {
-		r.Fail(rbac.Denied(groupID, v.Denied...), fault.TextIDs(v.Denied...)...)
+		r.Fail(rbac.Denied(groupID, v.Denied...), errcode.TextIDs(v.Denied...)...)
 	}
 	return func(name string) bool { return allowed[name] }, nil
 }
@@ -201,8 +201,8 @@ func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupsArgs) (re
 		NoneMsg: "No groups files were returned",
 	}
 	name, err := a.firstGroup(c, groupRead, args.Groups)
-	if errors.Is(err, fault.New(fault.GroupAbsent, nil)) {
-		r.Fail(fault.New(fault.GroupAbsent, nil), fault.TextID(args.Groups[0]))
+	if errors.Is(err, errcode.New(errcode.GroupAbsent, nil)) {
+		r.Fail(errcode.New(errcode.GroupAbsent, nil), errcode.TextID(args.Groups[0]))
 		return r, nil
 	}
 	if err != nil {
@@ -220,11 +220,11 @@ func (a *API) groupFiles(ctx context.Context, c *dapi.Call, args groupsArgs) (re
 func (a *API) fileItems(ctx context.Context, group string, sum sumFunc) (items []json.RawMessage, err error) {
 	dir, err := a.cfg.Home.Open(path.Join(layout.SharedDir, group))
 	if err != nil {
-		return nil, fault.Wrap(fault.GroupFiles, nil, err)
+		return nil, errcode.Wrap(errcode.GroupFiles, nil, err)
 	}
 	entries, err := dir.ReadDir(-1)
 	if err := errors.Join(err, dir.Close()); err != nil {
-		return nil, fault.Wrap(fault.GroupFiles, nil, err)
+		return nil, errcode.Wrap(errcode.GroupFiles, nil, err)
 	}
 	slices.SortFunc(entries, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	add := func(name, file string) error {

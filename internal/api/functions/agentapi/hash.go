@@ -18,7 +18,7 @@ import (
 	"golang.org/x/crypto/blake2b"
 	"golang.org/x/crypto/blake2s"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -48,7 +48,7 @@ func hasher(name string) (sumFunc, error) {
 	sum, ok := algorithms[name]
 	if !ok {
 		known := sorted.Keys(algorithms)
-		return nil, fault.New(fault.BadHash, "Available algorithms are "+strings.Join(known, ", "))
+		return nil, errcode.New(errcode.BadHash, "Available algorithms are "+strings.Join(known, ", "))
 	}
 	return sum, nil
 }
@@ -69,14 +69,14 @@ func (a *API) fileHash(ctx context.Context, name string, sum sumFunc) (string, e
 		return "", nil
 	}
 	if err != nil {
-		return "", fault.Wrap(fault.FileUnreadable, nil, err)
+		return "", errcode.Wrap(errcode.FileUnreadable, nil, err)
 	}
 	f, err := a.cfg.Home.Open(name)
 	if isNotExist(err) {
 		return "", nil
 	}
 	if err != nil {
-		return "", fault.Wrap(fault.FileUnreadable, nil, err)
+		return "", errcode.Wrap(errcode.FileUnreadable, nil, err)
 	}
 	h, err := sum()
 	for err == nil {

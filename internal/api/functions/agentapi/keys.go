@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -20,7 +20,7 @@ import (
 func (p *permit) withoutManager(r *result.Affected) {
 	for i, id := range p.ids {
 		if id == agent.Manager {
-			r.Fail(fault.New(fault.ManagerAgent, nil), fault.TextID(id.String()))
+			r.Fail(errcode.New(errcode.ManagerAgent, nil), errcode.TextID(id.String()))
 			p.ids = append(p.ids[:i:i], p.ids[i+1:]...)
 			return
 		}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -206,7 +206,7 @@ func (a *API) filter(w *query.Where, name string, values query.Values) error {
 		}
 		seconds, ok := query.ParseSpan(v)
 		if !ok {
-			return fault.New(fault.BadTimeFrame, v)
+			return errcode.New(errcode.BadTimeFrame, v)
 		}
 		if seconds > 0 {
 			before := a.cfg.Now().Unix() - seconds

@@ -9,11 +9,11 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // errNoDatabase is returned by the agent functions on a node without an agent database.
-var errNoDatabase = fault.New(fault.Unspecified, "this node has no agent database")
+var errNoDatabase = errcode.New(errcode.Unspecified, "this node has no agent database")
 
 // permit is the set of agents that a request may read.
 type permit struct {
@@ -129,7 +129,7 @@ func (a *API) members(ctx context.Context, group string) (ids []string, err erro
 // policy that denies their group.
 func (a *API) checkCaughtUp() error {
 	if a.cfg.IsCatchingUp != nil && a.cfg.IsCatchingUp() {
-		return fault.New(fault.CatchingUp, "it hasn't got all agents and their groups yet")
+		return errcode.New(errcode.CatchingUp, "it hasn't got all agents and their groups yet")
 	}
 	return nil
 }
@@ -138,10 +138,10 @@ func (a *API) checkCaughtUp() error {
 // denied ones come last, as in every reply (docs/internals/dapi.md#permissions).
 func (p *permit) addFailures(r *result.Affected) {
 	if len(p.unknown) > 0 {
-		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(p.unknown...)...)
+		r.Fail(errcode.New(errcode.UnknownAgent, nil), errcode.TextIDs(p.unknown...)...)
 	}
 	if len(p.denied) > 0 {
-		r.Fail(rbac.Denied(agentID, p.denied...), fault.TextIDs(p.denied...)...)
+		r.Fail(rbac.Denied(agentID, p.denied...), errcode.TextIDs(p.denied...)...)
 	}
 }
 
@@ -154,12 +154,12 @@ func int64IDs(ids []agent.ID) []int64 {
 	return list
 }
 
-// dbError wraps a database error in fault.DatabaseRefused. It returns nil, API errors
+// dbError wraps a database error in errcode.DatabaseRefused. It returns nil, API errors
 // and context errors unchanged.
 func dbError(err error) error {
-	var numbered *fault.Error
+	var numbered *errcode.Error
 	if err == nil || errors.As(err, &numbered) || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	return fault.Wrap(fault.DatabaseRefused, nil, err)
+	return errcode.Wrap(errcode.DatabaseRefused, nil, err)
 }

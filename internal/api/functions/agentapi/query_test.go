@@ -18,7 +18,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 	"testudo/internal/testkit/sqlfile"
@@ -70,7 +70,7 @@ var timestamps = regexp.MustCompile(`\{"__wazuh_datetime__":("[^"]*")\}`)
 func recordedForm(t *testing.T, r result.Result, err error, whole bool) map[string]any {
 	t.Helper()
 	if err != nil {
-		return map[string]any{"error": float64(fault.From(err).Code)}
+		return map[string]any{"error": float64(errcode.From(err).Code)}
 	}
 	agents, _ := r.(*result.Affected)
 	ids, items := []any{}, []any{}
@@ -141,8 +141,8 @@ func TestAgents_AsRecorded(t *testing.T) {
 		case otherAnswers[string(args)] != "":
 			want = nil
 			check.Must(t, json.Unmarshal([]byte(otherAnswers[string(args)]), &want))
-		case want["error"] == float64(fault.DatabaseRefused): // Wazuh passes a malformed query on to SQLite
-			want["error"] = float64(fault.BadQuery)
+		case want["error"] == float64(errcode.DatabaseRefused): // Wazuh passes a malformed query on to SQLite
+			want["error"] = float64(errcode.BadQuery)
 		case l.Better != "" && err == nil:
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
@@ -42,7 +42,7 @@ func (x *Changes) keepResponding(ctx context.Context, r *result.Affected, all []
 	kept := all[:0]
 	for i, a := range all {
 		if disabled[i] {
-			fail(r, fault.ResponsesDisabled, a.id.String())
+			fail(r, errcode.ResponsesDisabled, a.id.String())
 		} else {
 			kept = append(kept, a)
 		}

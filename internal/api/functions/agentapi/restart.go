@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 )
 
@@ -67,7 +67,7 @@ func (x *Changes) restart(ctx context.Context, c *dapi.Call, a agentListArgs) (r
 	if err := x.restartAll(ctx, r, s); err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentInactive)
 	return r, nil
 }
 
@@ -119,7 +119,7 @@ func (x *Changes) restartListed(ctx context.Context, c *dapi.Call, a agentListAr
 	if err := x.restartAll(ctx, r, s); err != nil {
 		return nil, err
 	}
-	hidden := []fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive}
+	hidden := []errcode.Code{errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentInactive}
 	r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return slices.Contains(hidden, f.Err.Code) })
 	s.finish(r, hidden...)
 	return r, nil
@@ -144,7 +144,7 @@ func (x *Changes) reconnect(ctx context.Context, c *dapi.Call, a agentListArgs) 
 	if err := x.sendToAgents(ctx, r, keepActive(r, found), reconnectText); err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentInactive)
 	return r, nil
 }
 
@@ -166,7 +166,7 @@ func (x *Changes) localAgents(ctx context.Context, r *result.Affected, s *scope)
 			rest = rest[1:]
 			continue
 		}
-		fail(r, fault.UnknownAgent, id.String())
+		fail(r, errcode.UnknownAgent, id.String())
 	}
 	return found, nil
 }

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const (
@@ -56,7 +56,7 @@ func (x *Changes) scan(action string, messages result.Affected) func(context.Con
 			return nil, err
 		}
 		if slices.Contains(s.ids, agent.Manager.String()) {
-			r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return f.Err.Code == fault.ManagerAgent })
+			r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return f.Err.Code == errcode.ManagerAgent })
 			ids = append(ids, agent.Manager)
 		}
 		found, err := x.agentStates(ctx, ids)
@@ -78,7 +78,7 @@ func (x *Changes) scan(action string, messages result.Affected) func(context.Con
 		if err := x.sendToAgents(ctx, &r, keepActive(&r, to), scanText); err != nil {
 			return nil, err
 		}
-		s.finish(&r, fault.UnknownAgent, fault.AgentInactive)
+		s.finish(&r, errcode.UnknownAgent, errcode.AgentInactive)
 		return &r, nil
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // nameList is an argument that names agents or groups. "*" is equivalent to omitting
@@ -89,27 +89,27 @@ func (x *Changes) resolveScope(ctx context.Context, c *dapi.Call, action, kind s
 // specific agents or groups, it adds a failure for those that the user has no
 // permission for. If the user asked for all of them, it removes the failures whose
 // error code is listed in hidden.
-func (s *scope) finish(r *result.Affected, hidden ...fault.Code) {
+func (s *scope) finish(r *result.Affected, hidden ...errcode.Code) {
 	if !s.named {
 		r.Failed = slices.DeleteFunc(r.Failed, func(f result.Failure) bool { return slices.Contains(hidden, f.Err.Code) })
 		return
 	}
 	if len(s.denied) > 0 {
-		r.Fail(rbac.Denied(s.kind, s.denied...), fault.TextIDs(s.denied...)...)
+		r.Fail(rbac.Denied(s.kind, s.denied...), errcode.TextIDs(s.denied...)...)
 	}
 }
 
 // fail adds a failed item to r. A request can have very many failed items, so fail
 // avoids allocating an error for each: it adds the ID to an existing failure with the
 // same code.
-func fail(r *result.Affected, code fault.Code, id string) {
+func fail(r *result.Affected, code errcode.Code, id string) {
 	for i := range r.Failed {
 		if f := &r.Failed[i]; f.Err.Code == code && f.Err.Extra == nil {
-			f.IDs = append(f.IDs, fault.TextID(id))
+			f.IDs = append(f.IDs, errcode.TextID(id))
 			return
 		}
 	}
-	r.Fail(fault.New(code, nil), fault.TextID(id))
+	r.Fail(errcode.New(code, nil), errcode.TextID(id))
 }
 
 // addAffected sorts ids and adds them to r as affected items.

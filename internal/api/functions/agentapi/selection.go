@@ -6,7 +6,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Selection holds the agents of a request on which the user may perform an action. It
@@ -40,7 +40,7 @@ func (s *Selection) Enrolled(r *result.Affected) (ids []agent.ID) {
 		if id, ok := lookupID(s.keyed, text); ok {
 			ids = append(ids, id)
 		} else {
-			fail(r, fault.UnknownAgent, text)
+			fail(r, errcode.UnknownAgent, text)
 		}
 	}
 	return ids
@@ -48,4 +48,4 @@ func (s *Selection) Enrolled(r *result.Affected) (ids []agent.ID) {
 
 // Finish adds the denied agents to r as failed items if the user named them. Otherwise
 // it removes the failures whose code is listed in hidden.
-func (s *Selection) Finish(r *result.Affected, hidden ...fault.Code) { s.scope.finish(r, hidden...) }
+func (s *Selection) Finish(r *result.Affected, hidden ...errcode.Code) { s.scope.finish(r, hidden...) }

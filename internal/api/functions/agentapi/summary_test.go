@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 )
 
@@ -17,7 +17,7 @@ func TestSummariesAndMergedFile_InTheNewestRelease(t *testing.T) {
 	w.setGroups(12, "default", "g1", "g2", "g3", "g4")
 	w.put("etc/shared/web/merged.mg", "#web\n!6 a.txt\n!1 b\n\n!0 empty file\n!9 cut\nabc")
 	for _, db := range []Database{Embedded{w.store}, External{&fakeForeign{Store: w.store, maxReply: 1 << 16}}} {
-		api := New(Config{Home: w.root, Database: db, Release: release.NewCurrent(release.Newest)})
+		api := New(Config{Home: w.root, Database: db, Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 		for _, c := range []struct{ function, args, want string }{
 			{"get_agents_summary", `{}`, `{"active":10,"disconnected":1,"never_connected":1,"pending":0},"os":{},"groups":{"default":12,"web":5,"db":4,"g1":1,"g2":1}}`},
 			{"get_agents_summary", `{"agent_list": ["002", "007"]}`, `{"active":1,"disconnected":1,"never_connected":0,"pending":0},"os":{},"groups":{"db":2,"default":2}}`},

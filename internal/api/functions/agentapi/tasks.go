@@ -10,14 +10,14 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
 const taskStatus = "task:status"
 
 // errNoTasks is returned on a node without a task database.
-var errNoTasks = fault.New(fault.DatabaseUnreachable, "this node has no task database")
+var errNoTasks = errcode.New(errcode.DatabaseUnreachable, "this node has no task database")
 
 // taskFields describes the task table for API queries (docs/internals/agent-functions.md#tasks).
 var taskFields = []query.Field{

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 )
@@ -95,7 +95,7 @@ func TestTasks(t *testing.T) {
 	} {
 		r, err := run(t, a, "get_task_status", args)
 		var got string
-		if f, failed := errors.AsType[*fault.Error](err); failed {
+		if f, failed := errors.AsType[*errcode.Error](err); failed {
 			got = fmt.Sprint(int(f.Code), " ", f.Extra)
 		} else {
 			check.Must(t, err)
@@ -114,7 +114,7 @@ func TestTasks_Refused(t *testing.T) {
 	p, err := rbac.Parse([]byte(`{"rbac_mode": "black", "task:status": {"*:*:*": "deny"}}`))
 	check.Must(t, err)
 	_, err = New(Config{}).tasks(t.Context(), &dapi.Call{Permissions: p}, tasksArgs{})
-	if f := fault.From(err); f.Code != fault.PermissionDenied || f.Extra != "Resource type: *:*" || fmt.Sprint(f.IDs) != "[*]" {
+	if f := errcode.From(err); f.Code != errcode.PermissionDenied || f.Extra != "Resource type: *:*" || fmt.Sprint(f.IDs) != "[*]" {
 		t.Errorf("without permission: %v of %v", err, f.IDs)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 type removeArgs struct {
@@ -20,12 +20,12 @@ type removeArgs struct {
 // mayLeave reports whether an agent can leave a group and, if not, returns the error
 // code. The agent's current groups are given in has. An agent cannot leave the default
 // group if that is its only group.
-func mayLeave(has []string, group string) (fault.Code, bool) {
+func mayLeave(has []string, group string) (errcode.Code, bool) {
 	switch {
 	case !slices.Contains(has, group):
-		return fault.NotInGroup, false
+		return errcode.NotInGroup, false
 	case group == agent.DefaultGroup && len(has) == 1:
-		return fault.OnlyDefaultGroup, false
+		return errcode.OnlyDefaultGroup, false
 	}
 	return 0, true
 }
@@ -62,14 +62,14 @@ func (x *Changes) removeFromGroup(ctx context.Context, c *dapi.Call, a removeArg
 	}
 	defer w.unlock()
 	if len(w.ids) == 0 { // the user may not change this agent; only a broadcast request gets this far
-		return nil, fault.New(fault.UnknownAgent, nil)
+		return nil, errcode.New(errcode.UnknownAgent, nil)
 	}
 	if !x.isGroup(group) {
-		return nil, fault.New(fault.GroupAbsent, nil)
+		return nil, errcode.New(errcode.GroupAbsent, nil)
 	}
 	has := w.groups[w.ids[0]]
 	if code, ok := mayLeave(has, group); !ok {
-		return nil, fault.New(code, nil)
+		return nil, errcode.New(code, nil)
 	}
 	r := &result.Affected{}
 	if err := w.leave(ctx, r, []agentdb.AgentGroups{{ID: w.ids[0], Groups: []string{group}}}); err != nil {
@@ -113,7 +113,7 @@ func firstFailure(r *result.Affected) error {
 func (w *membership) leave(ctx context.Context, r *result.Affected, data []agentdb.AgentGroups) error {
 	// If the group was deleted meanwhile, the agent is no longer a member, which counts
 	// as success.
-	return w.set(ctx, r, agentdb.GroupsRemove, data, fault.NotInGroup, func(now []string) bool {
+	return w.set(ctx, r, agentdb.GroupsRemove, data, errcode.NotInGroup, func(now []string) bool {
 		return !slices.Contains(now, data[0].Groups[0]) || data[0].Groups[0] == agent.DefaultGroup
 	})
 }
@@ -160,7 +160,7 @@ func (x *Changes) removeFromGroups(ctx context.Context, c *dapi.Call, a removeAr
 			return nil, err
 		}
 	}
-	s.finish(r, fault.GroupAbsent, fault.NotInGroup, fault.OnlyDefaultGroup)
+	s.finish(r, errcode.GroupAbsent, errcode.NotInGroup, errcode.OnlyDefaultGroup)
 	return r, nil
 }
 
@@ -174,7 +174,7 @@ func (x *Changes) groupsToLeave(has, asked []string, r *result.Affected) (leaves
 	}
 	for _, group := range asked {
 		if !x.isGroup(group) {
-			fail(r, fault.GroupAbsent, group)
+			fail(r, errcode.GroupAbsent, group)
 			continue
 		}
 		if code, ok := mayLeave(has, group); !ok {
@@ -199,7 +199,7 @@ func (x *Changes) removeAgents(ctx context.Context, c *dapi.Call, a removeArgs) 
 		return nil, err
 	}
 	if !x.isGroup(group) {
-		return nil, fault.New(fault.GroupAbsent, nil)
+		return nil, errcode.New(errcode.GroupAbsent, nil)
 	}
 	r := &result.Affected{
 		AllMsg:  "All selected agents were removed from group " + group,
@@ -222,6 +222,6 @@ func (x *Changes) removeAgents(ctx context.Context, c *dapi.Call, a removeArgs) 
 	if err := w.leave(ctx, r, data); err != nil {
 		return nil, err
 	}
-	s.finish(r, fault.UnknownAgent, fault.ManagerAgent, fault.NotInGroup)
+	s.finish(r, errcode.UnknownAgent, errcode.ManagerAgent, errcode.NotInGroup)
 	return r, nil
 }

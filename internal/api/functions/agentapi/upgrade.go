@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
@@ -29,15 +29,15 @@ const (
 
 // Error codes of the upgrade module.
 const (
-	moduleTooMany  = fault.Upgrade + 4 // forwarding to the task manager failed; retry with fewer agents
-	moduleNoTask   = fault.Upgrade + 3 // the agent has no upgrade task
-	moduleNoData   = fault.Upgrade + 6 // the agent was just removed, or hasn't described its system
-	moduleInactive = fault.Upgrade + 8 // the agent has left since we found it active
+	moduleTooMany  = errcode.Upgrade + 4 // forwarding to the task manager failed; retry with fewer agents
+	moduleNoTask   = errcode.Upgrade + 3 // the agent has no upgrade task
+	moduleNoData   = errcode.Upgrade + 6 // the agent was just removed, or hasn't described its system
+	moduleInactive = errcode.Upgrade + 8 // the agent has left since we found it active
 )
 
 // perAgentErrors are the upgrade errors that fail one agent instead of the whole
 // request.
-var perAgentErrors = []fault.Code{fault.Upgrade + 9, fault.Upgrade + 10, fault.Upgrade + 11, fault.Upgrade + 12}
+var perAgentErrors = []errcode.Code{errcode.Upgrade + 9, errcode.Upgrade + 10, errcode.Upgrade + 11, errcode.Upgrade + 12}
 
 type upgradeArgs struct {
 	Agents    nameList      `json:"agent_list"`
@@ -105,7 +105,7 @@ func (x *Changes) upgradeResult(ctx context.Context, c *dapi.Call, a upgradeResu
 // runUpgradeCommand sends a command to the upgrade module for the active agents that
 // match the filters. The parameter chunk limits the number of agents per request. The
 // errors in perAgent become failed items; any other error fails the request.
-func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, perAgent ...fault.Code) (result.Result, error) {
+func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result.Affected, a upgradeArgs, command string, chunk int, p upgradeParameters, perAgent ...errcode.Code) (result.Result, error) {
 	s, err := x.resolveScope(ctx, c, "agent:upgrade", agentID, a.Agents)
 	if err != nil {
 		return nil, err
@@ -137,7 +137,7 @@ func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result
 		n := min(chunk, len(ids))
 		p.Agents = ids[:n]
 		part, err := x.askUpgradeModule(ctx, command, p)
-		if fault.Has(err, moduleTooMany) && n > 1 {
+		if errcode.Has(err, moduleTooMany) && n > 1 {
 			chunk = n / 2
 			continue
 		}
@@ -149,14 +149,14 @@ func (x *Changes) runUpgradeCommand(ctx context.Context, c *dapi.Call, r *result
 	if err := addTasks(r, tasks, perAgent, x.cfg.Reader.cfg.Now().Location()); err != nil {
 		return nil, err
 	}
-	s.finish(r, append([]fault.Code{fault.UnknownAgent, fault.ManagerAgent, fault.AgentInactive, fault.AgentFiltered}, perAgent...)...)
+	s.finish(r, append([]errcode.Code{errcode.UnknownAgent, errcode.ManagerAgent, errcode.AgentInactive, errcode.AgentFiltered}, perAgent...)...)
 	return r, nil
 }
 
 // upgradeTask is the upgrade module's reply for one agent.
 type upgradeTask struct {
 	agent   agent.ID
-	code    fault.Code
+	code    errcode.Code
 	message string
 	members result.Object
 }
@@ -178,10 +178,10 @@ func (x *Changes) askUpgradeModule(ctx context.Context, command string, p upgrad
 	limits := unixsock.Limits{Message: 1 << 20, Reply: 1 << 20}
 	reply, err := unixsock.Ask(ctx, filepath.Join(x.cfg.Dir, layout.UpgradeSocket), limits, body)
 	if unixsock.IsDialError(err) {
-		return nil, fault.Wrap(fault.SocketMissing, layout.UpgradeSocket, err)
+		return nil, errcode.Wrap(errcode.SocketMissing, layout.UpgradeSocket, err)
 	}
 	if err != nil {
-		return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket, err)
+		return nil, errcode.Wrap(errcode.SocketIO, layout.UpgradeSocket, err)
 	}
 	return readTasks(reply)
 }
@@ -194,7 +194,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 		Data    []json.RawMessage `json:"data"`
 	}
 	if err := json.Unmarshal(reply, &answer); err != nil || answer.Error == nil {
-		return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket+": malformed reply", err)
+		return nil, errcode.Wrap(errcode.SocketIO, layout.UpgradeSocket+": malformed reply", err)
 	}
 	if n := *answer.Error; n != 0 {
 		return nil, moduleError(n, answer.Message)
@@ -211,7 +211,7 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 			err = json.Unmarshal(data, &t)
 		}
 		if err != nil || t.Agent == nil {
-			return nil, fault.Wrap(fault.SocketIO, layout.UpgradeSocket+": malformed reply", err)
+			return nil, errcode.Wrap(errcode.SocketIO, layout.UpgradeSocket+": malformed reply", err)
 		}
 		task := upgradeTask{agent: *t.Agent, message: t.Message, members: members}
 		if t.Error != 0 {
@@ -222,29 +222,29 @@ func readTasks(reply []byte) ([]upgradeTask, error) {
 	return tasks, nil
 }
 
-func moduleError(number int, text string) *fault.Error {
+func moduleError(number int, text string) *errcode.Error {
 	if number < 0 || number > 89 {
-		return fault.New(fault.SocketIO, layout.UpgradeSocket+": "+text)
+		return errcode.New(errcode.SocketIO, layout.UpgradeSocket+": "+text)
 	}
-	return fault.New(fault.Upgrade+fault.Code(number), text)
+	return errcode.New(errcode.Upgrade+errcode.Code(number), text)
 }
 
 // addTasks adds the tasks to r, sorted by agent. A task with one of the errors in perAgent
 // becomes a failed item. So does one that fails for its agent's state, because the other
 // agents' upgrades have started. Any other error is returned.
-func addTasks(r *result.Affected, tasks []upgradeTask, perAgent []fault.Code, zone *time.Location) error {
+func addTasks(r *result.Affected, tasks []upgradeTask, perAgent []errcode.Code, zone *time.Location) error {
 	slices.SortFunc(tasks, func(a, b upgradeTask) int { return cmp.Compare(a.agent, b.agent) })
 	for _, t := range tasks {
 		if t.code == moduleInactive {
-			fail(r, fault.AgentInactive, t.agent.String())
+			fail(r, errcode.AgentInactive, t.agent.String())
 			continue
 		}
 		if t.code != 0 {
-			err := fault.New(t.code, t.message)
+			err := errcode.New(t.code, t.message)
 			if t.code != moduleNoData && !slices.Contains(perAgent, t.code) {
 				return err
 			}
-			r.Fail(err, fault.TextID(t.agent.String()))
+			r.Fail(err, errcode.TextID(t.agent.String()))
 			continue
 		}
 		var item result.Object

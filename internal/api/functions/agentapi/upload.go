@@ -19,7 +19,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/redact"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/child"
@@ -62,10 +62,10 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 		return nil, rbac.Denied(groupID, group)
 	}
 	if !x.isGroup(group) {
-		return nil, fault.New(fault.GroupAbsent, group)
+		return nil, errcode.New(errcode.GroupAbsent, group)
 	}
 	if a.Name != nil && *a.Name != confFile {
-		return nil, fault.New(fault.AgentFileOnly, nil)
+		return nil, errcode.New(errcode.AgentFileOnly, nil)
 	}
 	if err := x.PutText(ctx, c, path.Join(layout.SharedDir, group, confFile), a.Data, nil); err != nil {
 		return nil, err
@@ -76,7 +76,7 @@ func (x *Changes) uploadGroupFile(ctx context.Context, c *dapi.Call, a uploadArg
 // CheckPath returns an error unless the agent.conf at this path belongs to an existing group.
 func (x *Changes) CheckPath(file string) error {
 	if group := path.Base(path.Dir(file)); !x.isGroup(group) {
-		return fault.New(fault.GroupAbsent, group)
+		return errcode.New(errcode.GroupAbsent, group)
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (x *Changes) prepareConf(ctx context.Context, file, text string) (string, e
 	stored, _ := x.readRegular(file) // ignore the error: replaceConf reports it later
 	text, err := redact.Restore(text, string(stored), func(text string) string { return text })
 	if err != nil {
-		return "", fault.New(fault.ConfigRejected, err.Error())
+		return "", errcode.New(errcode.ConfigRejected, err.Error())
 	}
 	if err := checkConf(text); err != nil {
 		return "", err
@@ -129,22 +129,22 @@ func (x *Changes) prepareConf(ctx context.Context, file, text string) (string, e
 func checkConf(text string) error {
 	switch {
 	case strings.TrimSpace(text) == "":
-		return fault.New(fault.EmptyFile, nil)
+		return errcode.New(errcode.EmptyFile, nil)
 	case len(text) > maxConf:
-		return fault.New(fault.InvalidXML, fmt.Sprintf("longer than %d bytes", maxConf))
+		return errcode.New(errcode.InvalidXML, fmt.Sprintf("longer than %d bytes", maxConf))
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
-		return fault.New(fault.InvalidXML, "not UTF-8 text")
+		return errcode.New(errcode.InvalidXML, "not UTF-8 text")
 	}
 	roots, problem := rulexml.ParseStrict([]byte(text))
 	if problem != nil {
-		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
+		return errcode.New(errcode.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 	}
 	if len(roots) == 0 {
-		return fault.New(fault.InvalidXML, "no element")
+		return errcode.New(errcode.InvalidXML, "no element")
 	}
 	for _, root := range roots {
 		if root.Name != confRoot {
-			return fault.New(fault.ConfigRejected, fmt.Sprintf("<%.64s> in line %d, where <%s> is expected", root.Name, root.Line, confRoot))
+			return errcode.New(errcode.ConfigRejected, fmt.Sprintf("<%.64s> in line %d, where <%s> is expected", root.Name, root.Line, confRoot))
 		}
 	}
 	return nil
@@ -157,28 +157,28 @@ func (x *Changes) replaceConf(group, text string, confirm func() error) error {
 	o := atomicfile.Options{Mode: confMode, Sync: true}
 	old, err := x.readRegular(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, confine.ErrBrokenLink) {
-		return fault.Wrap(fault.BackupFailed, name, err)
+		return errcode.Wrap(errcode.BackupFailed, name, err)
 	}
 	if err == nil && string(old) == text {
 		return nil // unchanged, so agents need not download it again
 	}
 	if err == nil {
 		if err := x.cfg.Home.MkdirAll(saved, 0o770); err != nil {
-			return fault.Wrap(fault.BackupFailed, saved, err)
+			return errcode.Wrap(errcode.BackupFailed, saved, err)
 		}
 		if err := atomicfile.Write(x.cfg.Home, path.Join(saved, confFile), old, o); err != nil {
-			return fault.Wrap(fault.BackupFailed, saved, err)
+			return errcode.Wrap(errcode.BackupFailed, saved, err)
 		}
 	}
 	o.Confirm = confirm
 	if err := atomicfile.Write(x.cfg.Home, name, []byte(text), o); err != nil {
-		if refusal, ok := fault.As(err); ok {
+		if refusal, ok := errcode.As(err); ok {
 			return refusal
 		}
 		if !x.isGroup(group) {
-			return fault.Wrap(fault.GroupAbsent, group, err)
+			return errcode.Wrap(errcode.GroupAbsent, group, err)
 		}
-		return fault.Wrap(fault.FileUnreadable, atomicfile.Advice(err, name), err)
+		return errcode.Wrap(errcode.FileUnreadable, atomicfile.Advice(err, name), err)
 	}
 	return nil
 }
@@ -203,12 +203,12 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	}
 	file, err := os.CreateTemp(filepath.Join(x.cfg.Dir, "tmp"), "agent-conf-*")
 	if err != nil {
-		return fault.Wrap(fault.TemporaryUnusable, "tmp", err)
+		return errcode.Wrap(errcode.TemporaryUnusable, "tmp", err)
 	}
 	defer os.Remove(file.Name())
 	_, err = file.WriteString(text)
 	if err := errors.Join(err, file.Close()); err != nil {
-		return fault.Wrap(fault.TemporaryUnusable, "tmp", err)
+		return errcode.Wrap(errcode.TemporaryUnusable, "tmp", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, checkerTimeout)
 	defer cancel()
@@ -221,13 +221,13 @@ func (x *Changes) runChecker(ctx context.Context, text string) error {
 	case err == nil:
 		return nil
 	case ctx.Err() != nil:
-		return fault.Wrap(fault.CheckerFailed, "timed out", err)
+		return errcode.Wrap(errcode.CheckerFailed, "timed out", err)
 	case errors.As(err, &exit) && len(output.text) > 0:
-		return fault.Wrap(fault.ConfigRejected, checkerErrors(string(output.text), file.Name()), err)
+		return errcode.Wrap(errcode.ConfigRejected, checkerErrors(string(output.text), file.Name()), err)
 	case errors.As(err, &exit):
-		return fault.Wrap(fault.CheckerFailed, err.Error(), err)
+		return errcode.Wrap(errcode.CheckerFailed, err.Error(), err)
 	default:
-		return fault.Wrap(fault.CheckerAbsent, nil, err)
+		return errcode.Wrap(errcode.CheckerAbsent, nil, err)
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -48,11 +48,11 @@ func TestStartingWorker_RefusesWhatItCannotKnow(t *testing.T) {
 	changes.cfg.Reader.cfg.IsCatchingUp = func() bool { return true }
 	limited, err := rbac.Parse([]byte(`{"rbac_mode": "black", "agent:read": {"agent:group:web": "deny"}}`))
 	check.Must(t, err)
-	if _, err := changes.cfg.Reader.Visible(t.Context(), limited, ""); !fault.Has(err, fault.CatchingUp) {
+	if _, err := changes.cfg.Reader.Visible(t.Context(), limited, ""); !errcode.Has(err, errcode.CatchingUp) {
 		t.Errorf("a policy with a group: got %v", err)
 	}
 	call := &dapi.Call{Permissions: limited}
-	if _, err := changes.Select(t.Context(), call, "sca:read", nil); !fault.Has(err, fault.CatchingUp) {
+	if _, err := changes.Select(t.Context(), call, "sca:read", nil); !errcode.Has(err, errcode.CatchingUp) {
 		t.Errorf("all agents: got %v", err)
 	}
 	_, err = changes.Select(t.Context(), call, "sca:read", []string{"001"})

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/inbox"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const (
@@ -321,13 +321,13 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	case a.Err == nil:
 	case ctx.Err() != nil:
 		return none, sentence("It doesn’t answer in time.")
-	case a.Err.Code == fault.NoInbox:
+	case a.Err.Code == errcode.NoInbox:
 		return none, sentence(fmt.Sprintf("The cause: %v.", a.Err.Extra))
-	case a.Err.Code == fault.NotConnected:
+	case a.Err.Code == errcode.NotConnected:
 		return none, sentence("This node isn’t connected to it.")
 	case strings.Contains(a.Err.Error(), r.Function.Key()+" is not there"):
 		return none, sentence("It runs an earlier Testudo, which lacks this search. Upgrade it, or open its own page.")
-	case a.Err.Code == fault.NotForWorkers && !strings.Contains(a.Err.Error(), fault.OrLogIn):
+	case a.Err.Code == errcode.NotForWorkers && !strings.Contains(a.Err.Error(), errcode.OrLogIn):
 		return none, sentence("The master runs an earlier Testudo, which doesn’t pass this search on. Upgrade the master, or open its page.")
 	default:
 		return none, sentence("It answers: " + a.Err.Error())
@@ -346,7 +346,7 @@ func isDisconnected(o result.Outcome) bool {
 	if list, ok := o.Result.(*result.Affected); ok && len(list.Failed) > 0 {
 		err = list.Failed[0].Err
 	}
-	return err != nil && (err.Code == fault.NodeAbsent || err.Code == fault.UnknownNode)
+	return err != nil && (err.Code == errcode.NodeAbsent || err.Code == errcode.UnknownNode)
 }
 
 // Narrow reduces p to the permissions for reading agents, and adds the permission that the

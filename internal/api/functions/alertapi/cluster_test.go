@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 )
@@ -58,10 +58,10 @@ func TestMissingNodesAreNamed(t *testing.T) {
 		w := newWorld(t, "master", "away", "busy", "old", "slow", "stale")
 		w.nodes[0].raise(daysAgo(0), numbered("a", 3, 0)...)
 		w.nodes[1].Connected = false
-		w.nodes[2].failure = fault.New(fault.Unspecified, "no room")
+		w.nodes[2].failure = errcode.New(errcode.Unspecified, "no room")
 		w.nodes[3].Testudo = false
 		w.nodes[4].silent = true
-		w.nodes[5].failure = fault.New(fault.Unspecified, "the function testudo.alerts.find is not there on this node")
+		w.nodes[5].failure = errcode.New(errcode.Unspecified, "the function testudo.alerts.find is not there on this node")
 		r := w.find(admin, "", 2, "")
 		wantNames(t, r, "a2 a1")
 		for _, page := range []*Result{r, w.find(admin, "", 2, r.Older)} {
@@ -79,7 +79,7 @@ func TestMissingNodesAreNamed(t *testing.T) {
 
 func TestNodeThatHasJustDisconnected(t *testing.T) {
 	w := newWorld(t, "master", "worker")
-	w.nodes[1].failure = fault.New(fault.UnknownNode, "worker") // during the call
+	w.nodes[1].failure = errcode.New(errcode.UnknownNode, "worker") // during the call
 	wantGaps(t, w.find(admin, "", 1, ""), "worker: It isn’t connected")
 
 	registry, err := dapi.NewRegistry()

@@ -6,7 +6,7 @@ import (
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Names of the functions of the distributed API. Only Testudo nodes have them.
@@ -111,7 +111,7 @@ func (f Functions) alert(ctx context.Context, c *dapi.Call, args alertArgs) (res
 
 func (f Functions) nodes(ctx context.Context, _ *dapi.Call, _ struct{}) (result.Result, error) {
 	if f.Nodes == nil {
-		return nil, fault.New(fault.Unspecified, "only the master knows the nodes")
+		return nil, errcode.New(errcode.Unspecified, "only the master knows the nodes")
 	}
 	r := roster{Nodes: f.Nodes(), Bucket: f.Store.cfg.Bucket.roster()}
 	if f.Losses != nil {

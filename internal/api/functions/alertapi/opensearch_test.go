@@ -22,7 +22,7 @@ import (
 	"testudo/internal/analysis/notify/indexer"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/indexertest"
@@ -304,7 +304,7 @@ func TestOpenSearch_PagesShowEveryAlertOnce(t *testing.T) {
 		t.Errorf("the deleted time has %d alerts, from %v", r.Counts.Total(), r.FirstBar)
 	}
 
-	w.nodes[0].failure = fault.New(fault.NotConnected, nil) // the master, so that the others are unknown
+	w.nodes[0].failure = errcode.New(errcode.NotConnected, nil) // the master, so that the others are unknown
 	r := w.ask(admin, Query{Count: true})
 	wantNote(t, r, "The alerts of a, c, former come from the indexer")
 	if r.Counts.Total() != len(want)+1 || r.Complete() {

@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 )
 
 const (
@@ -27,7 +27,7 @@ const (
 // scan is one run of a filter through files, from the newest block to the oldest.
 type scan struct {
 	filter  *filter
-	pacer   *pace.Pacer
+	pacer   *throttle.Pacer
 	indexes *alertindex.Cache
 	listing *alertindex.Listing
 	files   []dayfile.ID          // the files that can hold matches, the newest first

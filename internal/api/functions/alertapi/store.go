@@ -13,8 +13,8 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
-	"testudo/internal/platform/pace"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/throttle"
 )
 
 // Agents tells whose alerts a user may see. It is implemented by agentapi.API.
@@ -30,7 +30,7 @@ type Agents interface {
 type StoreConfig struct {
 	Home, Node string
 	Agents     Agents
-	Pacer      *pace.Pacer
+	Pacer      *throttle.Pacer
 	Bucket     *Bucket
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
@@ -61,7 +61,7 @@ type Store struct {
 // NewStore returns a Store. It reads nothing before the first search.
 func NewStore(cfg StoreConfig) *Store {
 	if cfg.Pacer == nil {
-		cfg.Pacer = &pace.Pacer{}
+		cfg.Pacer = &throttle.Pacer{}
 	}
 	if cfg.RetentionDays == nil {
 		cfg.RetentionDays = func(bool) int { return 0 }
@@ -197,9 +197,9 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
 	case err != nil && at.Folder != "":
-		return nil, fault.New(fault.Unspecified, cantReadBucket(bucketErrorFor(visible, err)))
+		return nil, errcode.New(errcode.Unspecified, cantReadBucket(bucketErrorFor(visible, err)))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
-		return nil, fault.New(fault.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
+		return nil, errcode.New(errcode.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
 	case !at.refersTo(a) || s.isHidden(a, visible):
 		return nil, nil
 	}

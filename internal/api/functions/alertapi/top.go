@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/bucketsum"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/sums"
 )
 
 // Limits on the different values that a node counts for one field. Beyond them it forgets the
@@ -106,7 +106,7 @@ func appendValue(dst, value []byte) []byte {
 	if len(value) <= MaxText {
 		return append(dst, value...)
 	}
-	return fmt.Appendf(dst, "%s [%016x]", logging.Shorten(value, MaxText), sums.Hash(value))
+	return fmt.Appendf(dst, "%s [%016x]", logging.Shorten(value, MaxText), bucketsum.Hash(value))
 }
 
 func (c *topCounter) entry(value []byte) *counted {

@@ -21,9 +21,9 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/blockgzip"
-	"testudo/internal/platform/pace"
+	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
 )
 
@@ -89,8 +89,8 @@ type testNode struct {
 	t testing.TB
 	Node
 	*Store
-	failure *fault.Error // if not nil, the node answers with it
-	silent  bool         // the node never answers
+	failure *errcode.Error // if not nil, the node answers with it
+	silent  bool           // the node never answers
 }
 
 type fileID = dayfile.ID
@@ -138,7 +138,7 @@ func (n *testNode) compress(id fileID) {
 // index does the work of the node's indexer.
 func (n *testNode) index() {
 	n.t.Helper()
-	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &pace.Pacer{}}
+	x := alertindex.Indexer{Home: n.cfg.Home, Pacer: &throttle.Pacer{}}
 	for {
 		isDone, err := x.Round(n.t.Context())
 		check.Must(n.t, err)
@@ -181,7 +181,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	}
 	if n.silent {
 		<-ctx.Done()
-		return dapi.Answer{Outcome: result.Outcome{Err: fault.New(fault.APITimeout, nil)}}
+		return dapi.Answer{Outcome: result.Outcome{Err: errcode.New(errcode.APITimeout, nil)}}
 	}
 	if n.failure != nil {
 		return dapi.Answer{Outcome: result.Outcome{Err: n.failure}}
@@ -203,7 +203,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	f := functions[slices.IndexFunc(functions, func(f dapi.Function) bool { return f.Name == r.Function.Name })]
 	answer, err := f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions}, args.JSON())
 	if err != nil {
-		return dapi.Answer{Outcome: result.Outcome{Err: fault.From(err)}}
+		return dapi.Answer{Outcome: result.Outcome{Err: errcode.From(err)}}
 	}
 	return dapi.Answer{Outcome: result.Outcome{Result: answer}}
 }

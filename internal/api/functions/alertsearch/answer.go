@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/platform/lazyregexp"
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // Answer is the result of a Request. Each operation fills in its own members.
@@ -170,7 +170,7 @@ func Encode(v any, indent string) ([]byte, error) {
 	if err := enc.Encode(v); err != nil {
 		return nil, fmt.Errorf("encode alerts: %w", err)
 	}
-	return []byte(screen.Escape(b.String())), nil
+	return []byte(terminal.Escape(b.String())), nil
 }
 
 // Refusal is the error for a request that has no answer. Its text is worded for users.

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Command searches the cluster's alerts for a local program.
@@ -63,13 +63,13 @@ type directCalls []dapi.Function
 func (functions directCalls) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer) {
 	err := fmt.Errorf("there is no function %s", r.Function.Key())
 	if r.Function.Module == inbox.Module {
-		err = fault.New(fault.NoInbox, "only the master has it, and this search reads one home's files")
+		err = errcode.New(errcode.NoInbox, "only the master has it, and this search reads one home's files")
 	}
 	for _, f := range functions {
 		if f.Key() == r.Function.Key() {
 			a.Result, err = f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions}, r.Args.JSON())
 		}
 	}
-	a.Err = fault.From(err)
+	a.Err = errcode.From(err)
 	return a
 }

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 )
@@ -77,7 +77,7 @@ func (a *API) Functions() []dapi.Function {
 // requireMaster fails on a worker, which gets a call only if its master can't run it.
 func requireMaster(c *dapi.Call) error {
 	if !c.Master {
-		return fault.New(fault.MasterNeeded, c.Node+" is a worker, and "+c.WhyAlone)
+		return errcode.New(errcode.MasterNeeded, c.Node+" is a worker, and "+c.WhyAlone)
 	}
 	return nil
 }

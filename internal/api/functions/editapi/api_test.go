@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -43,7 +43,7 @@ var update = updateArgs{pathArgs{ownFile}, VersionOf(ownText), ownText + "\n"}
 func TestUpdate_NoticesAnEditDuringItsCheck(t *testing.T) {
 	a := newAPI(t, func(home *os.Root) error { return home.WriteFile(ownFile, []byte("by hand"), 0o640) })
 	_, err := a.updateText(t.Context(), &dapi.Call{Master: true, Permissions: rbac.All()}, update)
-	if text, _ := a.cfg.Home.ReadFile(ownFile); !fault.Has(err, fault.FileChanged) || string(text) != "by hand" {
+	if text, _ := a.cfg.Home.ReadFile(ownFile); !errcode.Has(err, errcode.FileChanged) || string(text) != "by hand" {
 		t.Errorf("got %v, and the file has %q", err, text)
 	}
 }
@@ -53,7 +53,7 @@ func TestUpdate_RefusesAMalformedExpiry(t *testing.T) {
 	mistyped := update
 	mistyped.Text = strings.Replace(ownText, "T00:00:00Z", "", 1)
 	_, err := a.updateText(t.Context(), &dapi.Call{Master: true, Permissions: rbac.All()}, mistyped)
-	if !fault.Has(err, fault.ConfigRejected) || !strings.Contains(err.Error(), `expiry "2001-01-01"`) {
+	if !errcode.Has(err, errcode.ConfigRejected) || !strings.Contains(err.Error(), `expiry "2001-01-01"`) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -76,9 +76,9 @@ func TestMistakeOf_AnotherBrokenFile(t *testing.T) {
 }
 
 func TestReadOnly(t *testing.T) {
-	for why, code := range map[string]fault.Code{"the master runs Wazuh": fault.MasterNeeded, "mounted directory": fault.NotEditable} {
+	for why, code := range map[string]errcode.Code{"the master runs Wazuh": errcode.MasterNeeded, "mounted directory": errcode.NotEditable} {
 		a := newAPI(t, nil)
-		isMounted := code == fault.NotEditable
+		isMounted := code == errcode.NotEditable
 		a.cfg.IsMounted = func(string) bool { return isMounted }
 		c := &dapi.Call{Master: isMounted, WhyAlone: "the master runs Wazuh", Permissions: rbac.All()}
 		says := func(r result.Result, err error) {
@@ -90,7 +90,7 @@ func TestReadOnly(t *testing.T) {
 		}
 		refuses := func(_ result.Result, err error) {
 			t.Helper()
-			if !fault.Has(err, code) {
+			if !errcode.Has(err, code) {
 				t.Errorf("%s: got %v", why, err)
 			}
 		}

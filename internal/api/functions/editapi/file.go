@@ -13,7 +13,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
@@ -79,7 +79,7 @@ func parsePath(text string) (file, error) {
 	case path.Dir(dir) == layout.SharedDir && name == "agent.conf":
 		return file{groups, text, path.Base(dir)}, nil
 	}
-	return file{}, fault.New(fault.NotEditable,
+	return file{}, errcode.New(errcode.NotEditable,
 		"the path must be like etc/rules/NAME.xml, etc/rules/NAME.yml, etc/decoders/NAME.xml, "+
 			"etc/lists/NAME or etc/shared/GROUP/agent.conf")
 }
@@ -130,7 +130,7 @@ func (a *API) checkChange(c *dapi.Call, f file, needs ...dapi.Permission) error 
 		return err
 	}
 	if why := a.whyManaged(f); why != "" {
-		return fault.New(fault.NotEditable, why)
+		return errcode.New(errcode.NotEditable, why)
 	}
 	return a.storeOf(f).CheckPath(f.path)
 }
@@ -182,10 +182,10 @@ func (a *API) unchanged(f file, version string) func() error {
 	return func() error {
 		_, present, err := a.read(f)
 		if err != nil {
-			return fault.New(fault.NotEditable, err.Error())
+			return errcode.New(errcode.NotEditable, err.Error())
 		}
 		if present != version {
-			return fault.New(fault.FileChanged, f.path)
+			return errcode.New(errcode.FileChanged, f.path)
 		}
 		return nil
 	}

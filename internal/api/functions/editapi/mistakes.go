@@ -12,7 +12,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -106,7 +106,7 @@ var lineNumber = lazyregexp.New(`\bline (\d{1,9})\b`)
 // refusalOf converts an upload's error to a Mistake.
 func refusalOf(err error) Mistake {
 	m := Mistake{Text: err.Error(), Refuses: true}
-	if f, ok := fault.As(err); ok {
+	if f, ok := errcode.As(err); ok {
 		m.Text = f.Message()
 	}
 	place := lineNumber.FindStringSubmatch(m.Text)

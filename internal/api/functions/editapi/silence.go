@@ -9,13 +9,13 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/analysis/author/exception"
+	"testudo/internal/analysis/author/silencedraft"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 )
@@ -25,7 +25,7 @@ type Silence struct {
 	ID      string `json:"id"`
 	Path    string `json:"path"`
 	Version string `json:"version,omitempty"`
-	exception.Summary
+	silencedraft.Summary
 	ruleset.Terms
 	Expired  bool   `json:"expired"`
 	Problem  string `json:"problem,omitempty"`   // why the file isn't fully understood
@@ -47,7 +47,7 @@ func ruleFile(name string) file { return file{rules, layout.RulesDir + "/" + nam
 func (a *API) silenceFiles() (files []file, _ error) {
 	entries, err := fs.ReadDir(a.cfg.Home.FS(), layout.RulesDir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fault.Wrap(fault.FileUnreadable, layout.RulesDir, err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, layout.RulesDir, err)
 	}
 	for _, entry := range entries {
 		if ruleset.IsSilence(entry.Name()) {
@@ -60,9 +60,9 @@ func (a *API) silenceFiles() (files []file, _ error) {
 // readSilence describes a silence. The version is NoFile if the file doesn't exist.
 func (a *API) readSilence(f file) Silence {
 	text, version, err := a.read(f)
-	s := Silence{ID: exception.ID(f.name), Path: f.path, Version: version, ReadOnly: a.whyManaged(f), text: text}
+	s := Silence{ID: silencedraft.ID(f.name), Path: f.path, Version: version, ReadOnly: a.whyManaged(f), text: text}
 	if err == nil {
-		s.Summary, err = exception.Read(exception.File{Name: f.name, Text: text})
+		s.Summary, err = silencedraft.Read(silencedraft.File{Name: f.name, Text: text})
 	}
 	if err != nil {
 		s.Problem = err.Error()
@@ -78,7 +78,7 @@ func (a *API) readSilence(f file) Silence {
 		s.OrEarlier = true
 	}
 	s.Expired = s.HasExpiredAt(time.Now())
-	s.Conditions = append([]exception.Condition{}, s.Conditions...) // never null in JSON
+	s.Conditions = append([]silencedraft.Condition{}, s.Conditions...) // never null in JSON
 	return s
 }
 
@@ -98,20 +98,20 @@ func (a *API) silenceFilter(ctx context.Context, c *dapi.Call) (func(*Silence) b
 		return func(*Silence) bool { return true }, err
 	}
 	keys := a.cfg.Keys()
-	namesHiddenAgent := func(x exception.Condition) bool {
+	namesHiddenAgent := func(x silencedraft.Condition) bool {
 		line, isAgent := keys.Find(keytable.Name, x.Value, func(keytable.Line) bool { return true })
 		switch {
 		case x.IsPattern: // a pattern could match any agent
 			return true
-		case x.Field == exception.AgentID:
+		case x.Field == silencedraft.AgentID:
 			id, err := agent.ParseID(x.Value)
 			return err != nil || !mayRead(id)
-		case x.Field == exception.Location || x.Field == exception.HostName: // a device, or a node's own log
+		case x.Field == silencedraft.Location || x.Field == silencedraft.HostName: // a device, or a node's own log
 			return !mayRead(agent.Manager)
 		case isAgent: // any field can hold an agent's name
 			return !mayRead(line.Key().ID)
 		}
-		return x.Field == exception.AgentName // a removed agent, whose groups are unknown
+		return x.Field == silencedraft.AgentName // a removed agent, whose groups are unknown
 	}
 	return func(s *Silence) bool {
 		return s.Problem == "" && !slices.ContainsFunc(s.Conditions, namesHiddenAgent)
@@ -145,7 +145,7 @@ func (a *API) visibleSilences(ctx context.Context, c *dapi.Call, id string) ([]S
 	files, err := a.silenceFiles()
 	visible := []Silence{}
 	for _, f := range files {
-		isRequested := id == "" || id == exception.ID(f.name)
+		isRequested := id == "" || id == silencedraft.ID(f.name)
 		if !isRequested || f.require(c, f.read) != nil {
 			continue
 		}

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/analysis/author/exception"
 	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/author/silencedraft"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // NewSilence is the request to silence alerts like a given one.
@@ -27,7 +27,7 @@ type NewSilence struct {
 	Author  string   `json:"author,omitempty"` // ignored unless a local command calls
 }
 
-func (n *NewSilence) note(c *dapi.Call) (note exception.Note, err error) {
+func (n *NewSilence) note(c *dapi.Call) (note silencedraft.Note, err error) {
 	note.Reason = strings.TrimSpace(n.Reason)
 	note.Author = cmp.Or(c.User, n.Author, "(local)")
 	note.Created = time.Now()
@@ -60,7 +60,7 @@ func (a *API) addSilence(ctx context.Context, c *dapi.Call, args NewSilence) (re
 		return nil, invalid(err)
 	}
 	x.AvoidIDsOf(a.cfg.PastSilences(ctx))
-	name, err := x.Save(chosen, note, func(draft exception.File) error { return a.createSilence(ctx, c, draft) })
+	name, err := x.Save(chosen, note, func(draft silencedraft.File) error { return a.createSilence(ctx, c, draft) })
 	if err != nil {
 		return nil, invalid(err)
 	}
@@ -68,7 +68,7 @@ func (a *API) addSilence(ctx context.Context, c *dapi.Call, args NewSilence) (re
 }
 
 // createSilence stores a draft unless another silence covers it. It fails with fs.ErrExist if the name is taken.
-func (a *API) createSilence(ctx context.Context, c *dapi.Call, draft exception.File) error {
+func (a *API) createSilence(ctx context.Context, c *dapi.Call, draft silencedraft.File) error {
 	f := ruleFile(draft.Name)
 	err := a.cfg.Ruleset.PutText(ctx, c, f.path, draft.Text, func() error {
 		if err := a.checkNewSilence(draft); err != nil {
@@ -76,21 +76,21 @@ func (a *API) createSilence(ctx context.Context, c *dapi.Call, draft exception.F
 		}
 		return a.unchanged(f, NoFile)()
 	})
-	if fault.Has(err, fault.FileChanged) {
+	if errcode.Has(err, errcode.FileChanged) {
 		return fs.ErrExist
 	}
 	return err
 }
 
 // checkNewSilence compares a draft with the files, because the ruleset in use lags behind them.
-func (a *API) checkNewSilence(draft exception.File) error {
+func (a *API) checkNewSilence(draft silencedraft.File) error {
 	files, err := a.silenceFiles()
 	if err != nil {
 		return err
 	}
 	for _, f := range files {
 		text, _, _ := a.read(f) // an unreadable file covers nothing
-		if err := exception.CheckNew(draft, exception.File{Name: f.name, Text: text}); err != nil {
+		if err := silencedraft.CheckNew(draft, silencedraft.File{Name: f.name, Text: text}); err != nil {
 			return err
 		}
 	}
@@ -98,10 +98,10 @@ func (a *API) checkNewSilence(draft exception.File) error {
 }
 
 // exceptionFor returns the choices for silencing an alert, if the user may read the alert and its rule.
-func (a *API) exceptionFor(ctx context.Context, c *dapi.Call, reference string) (*exception.Exception, error) {
+func (a *API) exceptionFor(ctx context.Context, c *dapi.Call, reference string) (*silencedraft.Exception, error) {
 	set := a.cfg.Rules()
 	if set == nil {
-		return nil, fault.New(fault.MasterNeeded, "it doesn't analyse events itself, or hasn't loaded a ruleset yet")
+		return nil, errcode.New(errcode.MasterNeeded, "it doesn't analyse events itself, or hasn't loaded a ruleset yet")
 	}
 	alert, err := a.cfg.Alert(ctx, c, reference)
 	if err != nil {
@@ -117,11 +117,11 @@ func (a *API) exceptionFor(ctx context.Context, c *dapi.Call, reference string) 
 			return nil, err
 		}
 	}
-	return exception.New(set, cause)
+	return silencedraft.New(set, cause)
 }
 
 // choose returns the values of the named fields, or the suggested values if fields is nil.
-func choose(values []exception.Value, fields []string) (chosen []exception.Value, _ error) {
+func choose(values []silencedraft.Value, fields []string) (chosen []silencedraft.Value, _ error) {
 	keys := make([]string, len(values))
 	for i, v := range values {
 		keys[i] = v.Key

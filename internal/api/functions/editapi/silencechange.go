@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Never is the expiry of a silence that lasts until it is undone.
@@ -34,10 +34,10 @@ func ParseExpiry(text string, now time.Time) (time.Time, error) {
 
 // invalid gives an error the code InvalidSilence, unless it has a code.
 func invalid(err error) error {
-	if _, ok := fault.As(err); ok {
+	if _, ok := errcode.As(err); ok {
 		return err
 	}
-	return fault.New(fault.InvalidSilence, err.Error())
+	return errcode.New(errcode.InvalidSilence, err.Error())
 }
 
 type silenceArgs struct {
@@ -55,11 +55,11 @@ func (a *API) findSilence(ctx context.Context, c *dapi.Call, args silenceArgs) (
 		return Silence{}, file{}, err
 	}
 	if len(found) == 0 || args.ID == "" {
-		return Silence{}, file{}, fault.New(fault.UnknownSilence, nil)
+		return Silence{}, file{}, errcode.New(errcode.UnknownSilence, nil)
 	}
 	s := found[0]
 	if args.Version != "" && args.Version != s.Version {
-		return Silence{}, file{}, fault.New(fault.FileChanged, s.Path)
+		return Silence{}, file{}, errcode.New(errcode.FileChanged, s.Path)
 	}
 	return s, ruleFile(path.Base(s.Path)), nil
 }
@@ -113,7 +113,7 @@ func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 	return expired, next, err
 }
 
-// DeleteExpired deletes a silence that Expired has returned. It fails with fault.FileChanged if a user
+// DeleteExpired deletes a silence that Expired has returned. It fails with errcode.FileChanged if a user
 // has prolonged or undone it meanwhile.
 func (a *API) DeleteExpired(s *Silence) error {
 	f := ruleFile(path.Base(s.Path))

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/redact"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Text is a file for editing.
@@ -99,7 +99,7 @@ func (a *API) write(ctx context.Context, c *dapi.Call, f file, text, version str
 		return err
 	}
 	if err := checkPlain(text); err != nil {
-		return fault.New(fault.NotEditable, err.Error())
+		return errcode.New(errcode.NotEditable, err.Error())
 	}
 	return a.storeOf(f).PutText(ctx, c, f.path, text, a.unchanged(f, version))
 }
@@ -118,11 +118,11 @@ func (a *API) deleteText(ctx context.Context, c *dapi.Call, args deleteArgs) (re
 		return nil, err
 	}
 	if f.kind == groups {
-		return nil, fault.New(fault.NotEditable, "a group keeps its agent.conf; save an empty <agent_config> instead")
+		return nil, errcode.New(errcode.NotEditable, "a group keeps its agent.conf; save an empty <agent_config> instead")
 	}
 	err = a.cfg.Ruleset.DeleteText(c, f.path, func() error {
 		if err := a.cfg.LoadsWithout(f.path); err != nil {
-			return fault.New(fault.ConfigRejected, "without this file, "+strings.TrimPrefix(err.Error(), otherFilePrefix))
+			return errcode.New(errcode.ConfigRejected, "without this file, "+strings.TrimPrefix(err.Error(), otherFilePrefix))
 		}
 		return a.unchanged(f, args.Version)()
 	})

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // checkRequest rejects requests that are unsafe for the external program. Wazuh's
@@ -20,14 +20,14 @@ func checkRequest(request []byte) error {
 		Args     any             `json:"f_kwargs"`
 	}
 	if err := json.Unmarshal(request, &r); err != nil {
-		return fault.Wrap(fault.NotJSON, nil, err)
+		return errcode.Wrap(errcode.NotJSON, nil, err)
 	}
 	names, known := allowedFunctions()[r.Function.Module]
 	if !known || !slices.Contains(strings.Fields(names), r.Function.Qualname) || r.Function.Name != r.Function.Qualname {
-		return fault.New(fault.Unspecified, "the function "+r.Function.Key()+" is not there on this node")
+		return errcode.New(errcode.Unspecified, "the function "+r.Function.Key()+" is not there on this node")
 	}
 	if hasObject(r.Args) {
-		return fault.New(fault.Unspecified, "an argument holds an object that is not plain JSON")
+		return errcode.New(errcode.Unspecified, "an argument holds an object that is not plain JSON")
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Only API functions with plain JSON arguments reach the program.
@@ -17,24 +17,24 @@ func TestCheckRequest(t *testing.T) {
 	tests := []struct {
 		name    string
 		request string
-		code    fault.Code // 0 if the request is allowed
+		code    errcode.Code // 0 if the request is allowed
 	}{
 		{"a function", f("wazuh.syscheck", "files", "files", `{"agent_list": ["001"], "filters": {"a": [1, null]}}`), 0},
 		{"no arguments", f("wazuh.sca", "get_sca_list", "get_sca_list", "null"), 0},
-		{"a function of the interpreter", f("os", "system", "system", `{"command": "id"}`), fault.Unspecified},
-		{"a function that the API has not", f("wazuh.core.utils", "execute", "execute", `{"command": ["id"]}`), fault.Unspecified},
-		{"another function of a module", f("wazuh.syscheck", "files run", "files run", "{}"), fault.Unspecified},
-		{"another name behind the name", f("wazuh.syscheck", "files", "x.files", "{}"), fault.Unspecified},
-		{"a method", f("wazuh.agent", "get_agents", "Agent.get_agents", "{}"), fault.Unspecified},
-		{"a function as an argument", f("wazuh.syscheck", "files", "files", `{"x": [{"__callable__": {"__name__": "x"}}]}`), fault.Unspecified},
-		{"an escaped one", f("wazuh.syscheck", "files", "files", `{"x": {"\u005f_unhandled_exc__": {"__class__": "x"}}}`), fault.Unspecified},
-		{"no function", `{}`, fault.Unspecified},
-		{"no JSON", `{"f"`, fault.NotJSON},
+		{"a function of the interpreter", f("os", "system", "system", `{"command": "id"}`), errcode.Unspecified},
+		{"a function that the API has not", f("wazuh.core.utils", "execute", "execute", `{"command": ["id"]}`), errcode.Unspecified},
+		{"another function of a module", f("wazuh.syscheck", "files run", "files run", "{}"), errcode.Unspecified},
+		{"another name behind the name", f("wazuh.syscheck", "files", "x.files", "{}"), errcode.Unspecified},
+		{"a method", f("wazuh.agent", "get_agents", "Agent.get_agents", "{}"), errcode.Unspecified},
+		{"a function as an argument", f("wazuh.syscheck", "files", "files", `{"x": [{"__callable__": {"__name__": "x"}}]}`), errcode.Unspecified},
+		{"an escaped one", f("wazuh.syscheck", "files", "files", `{"x": {"\u005f_unhandled_exc__": {"__class__": "x"}}}`), errcode.Unspecified},
+		{"no function", `{}`, errcode.Unspecified},
+		{"no JSON", `{"f"`, errcode.NotJSON},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			err := checkRequest([]byte(tc.request))
-			if tc.code == 0 && err != nil || tc.code != 0 && !fault.Has(err, tc.code) {
+			if tc.code == 0 && err != nil || tc.code != 0 && !errcode.Has(err, tc.code) {
 				t.Error(err)
 			}
 		})

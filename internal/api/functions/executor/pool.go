@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -79,10 +79,10 @@ func (p *Pool) Run(ctx context.Context, request []byte) ([]byte, error) {
 	}
 	p.failed()
 	p.log(slog.LevelError, fmt.Sprintf("The external program failed during a request: %s (%s)", logging.Quote(err.Error()), how))
-	if _, ok := errors.AsType[*fault.Error](err); ok {
+	if _, ok := errors.AsType[*errcode.Error](err); ok {
 		return nil, err
 	}
-	return nil, fault.Wrap(fault.PoolBroken, nil, err)
+	return nil, errcode.Wrap(errcode.PoolBroken, nil, err)
 }
 
 func (p *Pool) enter() bool {
@@ -108,13 +108,13 @@ func (p *Pool) take() (*process, error) {
 		}
 	}
 	if wait := time.Until(p.resume); wait > 0 {
-		return nil, fault.New(fault.PoolUnusable, fmt.Sprintf("the external program failed; retrying in %.1f s", wait.Seconds()))
+		return nil, errcode.New(errcode.PoolUnusable, fmt.Sprintf("the external program failed; retrying in %.1f s", wait.Seconds()))
 	}
 	proc, err := start(p.cfg, &p.watchers, func(line string) { p.log(slog.LevelInfo, "Output of the external program: "+logging.Quote(line)) })
 	if err != nil {
 		p.failedLocked()
 		p.log(slog.LevelError, "Can't start the external program: "+logging.Quote(err.Error()))
-		return nil, fault.Wrap(fault.PoolUnusable, "the external program cannot be started", err)
+		return nil, errcode.Wrap(errcode.PoolUnusable, "the external program cannot be started", err)
 	}
 	p.cfg.Log.Debug("Started the external program", "pid", proc.cmd.Process.Pid)
 	return proc, nil

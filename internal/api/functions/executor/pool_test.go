@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 )
 
@@ -111,9 +111,9 @@ func TestRun_DeadlineWhileWaiting(t *testing.T) {
 	for len(p.slots) == 0 {
 		runtime.Gosched()
 	}
-	late, cancel := context.WithTimeoutCause(t.Context(), 20*time.Millisecond, fault.New(fault.APITimeout, nil))
+	late, cancel := context.WithTimeoutCause(t.Context(), 20*time.Millisecond, errcode.New(errcode.APITimeout, nil))
 	defer cancel()
-	if _, err := p.Run(late, request("", "x", 0)); !fault.Has(err, fault.APITimeout) {
+	if _, err := p.Run(late, request("", "x", 0)); !errcode.Has(err, errcode.APITimeout) {
 		t.Error(err)
 	}
 	stop()
@@ -126,10 +126,10 @@ func TestRun_DeadlineKillsProcess(t *testing.T) {
 	for _, do := range []string{"hang", "deaf"} {
 		p, _ := newPool(t, func(c *Config) { c.Pause = time.Hour })
 		before := pid(t, p)
-		ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, fault.New(fault.APITimeout, nil))
+		ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, errcode.New(errcode.APITimeout, nil))
 		_, err := p.Run(ctx, request(do, "", 0))
 		cancel()
-		if !fault.Has(err, fault.APITimeout) {
+		if !errcode.Has(err, errcode.APITimeout) {
 			t.Errorf("%s: %v", do, err)
 		}
 		if err := syscall.Kill(before, 0); !errors.Is(err, syscall.ESRCH) {
@@ -146,32 +146,32 @@ func TestRun_Fails(t *testing.T) {
 		name    string
 		request []byte
 		change  func(*Config)
-		code    fault.Code
+		code    errcode.Code
 	}{
-		{"it dies", request("die", "", 0), nil, fault.PoolBroken},
-		{"it dies in the middle of an answer", request("half", "", 0), nil, fault.PoolBroken},
-		{"a long answer", request("long", "", 2000), func(c *Config) { c.AnswerBytes = 1999 }, fault.Unspecified},
-		{"it is not there", request("", "x", 0), func(c *Config) { c.Program += "-not" }, fault.PoolUnusable},
-		{"it is a directory", request("", "x", 0), func(c *Config) { c.Program = c.Home }, fault.PoolUnusable},
+		{"it dies", request("die", "", 0), nil, errcode.PoolBroken},
+		{"it dies in the middle of an answer", request("half", "", 0), nil, errcode.PoolBroken},
+		{"a long answer", request("long", "", 2000), func(c *Config) { c.AnswerBytes = 1999 }, errcode.Unspecified},
+		{"it is not there", request("", "x", 0), func(c *Config) { c.Program += "-not" }, errcode.PoolUnusable},
+		{"it is a directory", request("", "x", 0), func(c *Config) { c.Program = c.Home }, errcode.PoolUnusable},
 	}
 	if runtime.GOOS == "linux" {
 		tests = append(tests, struct {
 			name    string
 			request []byte
 			change  func(*Config)
-			code    fault.Code
-		}{"too much memory", request("eat", "", 2<<30), func(c *Config) { c.MemoryBytes = 512 << 20 }, fault.PoolBroken})
+			code    errcode.Code
+		}{"too much memory", request("eat", "", 2<<30), func(c *Config) { c.MemoryBytes = 512 << 20 }, errcode.PoolBroken})
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
 			p, log := newPool(t, tc.change)
-			if _, err := p.Run(t.Context(), tc.request); !fault.Has(err, tc.code) {
+			if _, err := p.Run(t.Context(), tc.request); !errcode.Has(err, tc.code) {
 				t.Errorf("%v, want %d", err, tc.code)
 			}
 			if !strings.Contains(log.String(), "program") {
 				t.Errorf("not logged: %s", log)
 			}
-			if tc.code == fault.PoolUnusable {
+			if tc.code == errcode.PoolUnusable {
 				return
 			}
 			if got, err := p.Run(t.Context(), request("", "again", 0)); string(got) != "again" || err != nil {
@@ -185,10 +185,10 @@ func TestRun_Fails(t *testing.T) {
 // failure.
 func TestRun_Pause(t *testing.T) {
 	p, _ := newPool(t, func(c *Config) { c.Pause, c.PauseMax = time.Hour, 3*time.Hour })
-	if _, err := p.Run(t.Context(), request("die", "", 0)); !fault.Has(err, fault.PoolBroken) {
+	if _, err := p.Run(t.Context(), request("die", "", 0)); !errcode.Has(err, errcode.PoolBroken) {
 		t.Fatal(err)
 	}
-	if _, err := p.Run(t.Context(), request("", "x", 0)); !fault.Has(err, fault.PoolUnusable) {
+	if _, err := p.Run(t.Context(), request("", "x", 0)); !errcode.Has(err, errcode.PoolUnusable) {
 		t.Error(err)
 	}
 	var pauses []time.Duration

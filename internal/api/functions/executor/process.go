@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // process is a running instance of the external program.
@@ -151,7 +151,7 @@ func (p *process) ask(ctx context.Context, request []byte, limit int64) ([]byte,
 	}
 	size := int64(binary.LittleEndian.Uint32(head[:]))
 	if size > limit {
-		return nil, fault.New(fault.Unspecified, fmt.Sprintf("the external program's answer has %d bytes; the limit is %d", size, limit))
+		return nil, errcode.New(errcode.Unspecified, fmt.Sprintf("the external program's answer has %d bytes; the limit is %d", size, limit))
 	}
 	var answer bytes.Buffer // not preallocated, because the announced size may be false
 	if _, err := io.CopyN(&answer, p.out, size); err != nil {

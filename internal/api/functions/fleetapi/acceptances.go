@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // localUser is the author for a local program that names none.
@@ -81,7 +81,7 @@ func (a *API) visibleAcceptances(ctx context.Context, c *dapi.Call) ([]accepted.
 // withoutFileContent hides why the file is broken, because the reason may quote another user's acceptance.
 func withoutFileContent(err error) error {
 	if errors.Is(err, accepted.ErrBroken) {
-		return fault.Wrap(fault.FileUnreadable, accepted.Path+" is broken; correct or delete it on the master", err)
+		return errcode.Wrap(errcode.FileUnreadable, accepted.Path+" is broken; correct or delete it on the master", err)
 	}
 	return err
 }
@@ -110,7 +110,7 @@ func (a *API) accept(ctx context.Context, c *dapi.Call, args acceptArgs) (result
 		return nil, err
 	}
 	if x.Expires, err = time.Parse(time.RFC3339, args.Expires); err != nil {
-		return nil, fault.New(fault.InvalidAcceptance, "give expires as a time such as 2030-01-31T00:00:00Z")
+		return nil, errcode.New(errcode.InvalidAcceptance, "give expires as a time such as 2030-01-31T00:00:00Z")
 	}
 	if x.Group != "" {
 		if err := a.cfg.checkGroup(ctx, right{c.Permissions, AcceptAction}, x.Group); err != nil {
@@ -136,7 +136,7 @@ func (a *API) checkQuota(c *dapi.Call, author string) error {
 	own := slices.DeleteFunc(list.All(), func(x accepted.Acceptance) bool { return x.Author != author })
 	if len(own) >= maxOwnAcceptances {
 		text := fmt.Sprintf("you have %d acceptances already, including expired ones; revoke some", len(own))
-		return fault.New(fault.InvalidAcceptance, text)
+		return errcode.New(errcode.InvalidAcceptance, text)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func (a *API) revoke(ctx context.Context, c *dapi.Call, args revokeArgs) (result
 	}
 	i := slices.IndexFunc(list, func(x accepted.Acceptance) bool { return x.ID == args.ID })
 	if i < 0 {
-		return nil, fault.New(fault.UnknownAcceptance, fmt.Sprintf("%.40q", args.ID))
+		return nil, errcode.New(errcode.UnknownAcceptance, fmt.Sprintf("%.40q", args.ID))
 	}
 	if err := a.checkChange(ctx, c, &list[i]); err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (a *API) checkChange(ctx context.Context, c *dapi.Call, x *accepted.Accepta
 	}
 	if !c.Master {
 		why := cmp.Or(c.WhyAlone, "the request isn't for the master")
-		return fault.New(fault.NotForWorkers, "only the master changes acceptances, and this node can't ask it, because "+why)
+		return errcode.New(errcode.NotForWorkers, "only the master changes acceptances, and this node can't ask it, because "+why)
 	}
 	return nil
 }

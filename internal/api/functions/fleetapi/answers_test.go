@@ -12,7 +12,7 @@ import (
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/feedtest"
 )
@@ -79,16 +79,16 @@ func TestQuestions_Refusals(t *testing.T) {
 	w.cfg.Scanning.TurnOff("Turn it on.")
 	tooMany := `{"agent_list": [` + strings.Repeat(`"1",`, maxNamedAgents) + `"1"]}`
 	tooLong := `{"match": "` + strings.Repeat("a", maxText) + `"}`
-	for code, list := range map[fault.Code][]string{
-		fault.NoScanner:    {`{}`},
-		fault.UnknownAgent: {`{"agent_list": ["001", "099"]}`, `{"agent_list": ["web"]}`},
-		fault.GroupAbsent:  {`{"group": "wbe"}`},
-		fault.InvalidQuestion: {
+	for code, list := range map[errcode.Code][]string{
+		errcode.NoScanner:    {`{}`},
+		errcode.UnknownAgent: {`{"agent_list": ["001", "099"]}`, `{"agent_list": ["web"]}`},
+		errcode.GroupAbsent:  {`{"group": "wbe"}`},
+		errcode.InvalidQuestion: {
 			`{"port": 22}`, `{"status": "open"}`, `{"cve": "2024-1"}`, `{"severity": "bad"}`, `{"offset": -1}`, `{"after": "x"}`, tooMany, tooLong,
 		},
 	} {
 		for _, args := range list {
-			if _, err := w.call(t.Context(), string(Updates), []byte(args)); !fault.Has(err, code) {
+			if _, err := w.call(t.Context(), string(Updates), []byte(args)); !errcode.Has(err, code) {
 				t.Errorf("%.50s: got %v, want %d", args, err, code)
 			}
 		}
@@ -173,11 +173,11 @@ func TestPermissions(t *testing.T) {
 	}
 	w.logIn(rbac.White, web)
 	for _, q := range []Query{{Group: "db"}, {Group: "none"}, {Agents: []string{"003"}}, {Agents: []string{"099"}}} {
-		if _, err := Ask(t.Context(), w.call, Packages, q); !fault.Has(err, fault.PermissionDenied) {
+		if _, err := Ask(t.Context(), w.call, Packages, q); !errcode.Has(err, errcode.PermissionDenied) {
 			t.Errorf("%+v: %v", q, err)
 		}
 	}
-	if _, err := Ask(t.Context(), w.call, Checks, Query{}); !fault.Has(err, fault.PermissionDenied) {
+	if _, err := Ask(t.Context(), w.call, Checks, Query{}); !errcode.Has(err, errcode.PermissionDenied) {
 		t.Errorf("checks: %v", err)
 	}
 	if a := ask(w, Updates, Query{Agents: []string{"002", "003"}}); a.Counts.Fixable != 2 || a.Lacks[0].Agents[0] != (Agent{ID: "003"}) {
@@ -191,10 +191,10 @@ func TestPermissions(t *testing.T) {
 
 func TestAcceptances_StayWithinTheUsersAgents(t *testing.T) {
 	w := newShop(t)
-	run := func(function, members string, want fault.Code) accepted.Acceptance {
+	run := func(function, members string, want errcode.Code) accepted.Acceptance {
 		t.Helper()
 		body, err := w.call(t.Context(), function, []byte(`{"author": "root"`+members+`}`))
-		if (err != nil || want != 0) && !fault.Has(err, want) {
+		if (err != nil || want != 0) && !errcode.Has(err, want) {
 			t.Fatalf("%s%s: got %v, want %d", function, members, err, want)
 		}
 		var reply struct{ Data accepted.Acceptance }
@@ -205,16 +205,16 @@ func TestAcceptances_StayWithinTheUsersAgents(t *testing.T) {
 	ofAll := run("accept", terms+`, "package": "other"`, 0)
 	ofOthers := run("accept", terms+`, "group": "db"`, 0)
 	run("accept", terms+`, "agent": "003"`, 0)
-	run("accept", terms+`, "group": "none"`, fault.GroupAbsent)
+	run("accept", terms+`, "group": "none"`, errcode.GroupAbsent)
 
 	w.logIn(rbac.White, "allow syscollector:read agent:id:*")
-	run("accept", terms+`, "agent": "001"`, fault.PermissionDenied)
+	run("accept", terms+`, "agent": "001"`, errcode.PermissionDenied)
 	w.logIn(rbac.White, "allow syscollector:read agent:group:web", "allow "+AcceptAction+" agent:id:*")
 	for _, reach := range []string{``, `, "agent": "003"`, `, "agent": "099"`, `, "group": "db"`, `, "group": "pci"`} {
-		run("accept", terms+reach, fault.PermissionDenied)
+		run("accept", terms+reach, errcode.PermissionDenied)
 	}
-	run("revoke", `, "id": "`+ofAll.ID+`"`, fault.PermissionDenied)
-	run("revoke", `, "id": "`+ofOthers.ID+`"`, fault.UnknownAcceptance)
+	run("revoke", `, "id": "`+ofAll.ID+`"`, errcode.PermissionDenied)
+	run("revoke", `, "id": "`+ofOthers.ID+`"`, errcode.UnknownAcceptance)
 	run("revoke", `, "id": "`+run("accept", terms+`, "group": "web"`, 0).ID+`"`, 0)
 	own := run("accept", terms+`, "agent": "002"`, 0)
 	list, err := w.visibleAcceptances(t.Context(), &w.caller)
@@ -225,7 +225,7 @@ func TestAcceptances_StayWithinTheUsersAgents(t *testing.T) {
 		t.Errorf("accepted: %s", got)
 	}
 	w.caller.Master = false
-	run("accept", terms+`, "agent": "001"`, fault.NotForWorkers)
+	run("accept", terms+`, "agent": "001"`, errcode.NotForWorkers)
 }
 
 func TestAcceptances_UserOfOneGroupCannotFillTheFile(t *testing.T) {
@@ -243,7 +243,7 @@ func TestAcceptances_UserOfOneGroupCannotFillTheFile(t *testing.T) {
 		return err
 	}
 	check.Must(t, acceptAs("agent:group:web"))
-	if err := acceptAs("agent:group:web"); !fault.Has(err, fault.InvalidAcceptance) {
+	if err := acceptAs("agent:group:web"); !errcode.Has(err, errcode.InvalidAcceptance) {
 		t.Errorf("beyond the quota: %v", err)
 	}
 	check.Must(t, acceptAs("agent:id:*"))

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/platform/screen"
+	"testudo/internal/platform/terminal"
 )
 
 // The limits of an answer's lacks. Agents choose a part of some reasons.
@@ -149,7 +149,7 @@ func (c *Coverage) remarks(maxFeeds int) []string {
 }
 
 func describeFeed(f Feed) string {
-	return fmt.Sprintf("%s of %s (%s old)", f.Name, f.Published.UTC().Format(time.DateOnly), screen.Plural(f.AgeDays, "day"))
+	return fmt.Sprintf("%s of %s (%s old)", f.Name, f.Published.UTC().Format(time.DateOnly), terminal.Plural(f.AgeDays, "day"))
 }
 
 func summariseFeeds(feeds []Feed) string {
@@ -157,7 +157,7 @@ func summariseFeeds(feeds []Feed) string {
 	for _, f := range feeds {
 		outdated += oneIf(f.IsOld)
 	}
-	count := screen.Plural(len(feeds), "feed")
+	count := terminal.Plural(len(feeds), "feed")
 	if outdated > 0 {
 		count += fmt.Sprintf(", %d outdated", outdated)
 	}
@@ -203,5 +203,5 @@ func (c *Coverage) explain(l Lack, maxNames int) string {
 	case c.Counts != nil:
 		verdict = "not scanned"
 	}
-	return fmt.Sprintf("%s %s (%s): %s.", screen.Plural(l.Count, "agent"), verdict, list, strings.TrimSuffix(l.Why(), "."))
+	return fmt.Sprintf("%s %s (%s): %s.", terminal.Plural(l.Count, "agent"), verdict, list, strings.TrimSuffix(l.Why(), "."))
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/accepted"
-	"testudo/internal/platform/sheet"
+	"testudo/internal/platform/safecsv"
 )
 
 // maxExported limits the rows of Export, whose file is held in memory.
@@ -88,7 +88,7 @@ func newTable(w io.Writer, row reflect.Type) *table {
 		}
 	}
 	_, _ = t.w.WriteString("\ufeff") // Excel needs the byte order mark to read UTF-8
-	sheet.WriteRow(t.w, t.names)
+	safecsv.WriteRow(t.w, t.names)
 	return t
 }
 
@@ -103,7 +103,7 @@ func (t *table) writeRow(row reflect.Value) error {
 			cells[i] = cellOf(field)
 		}
 	}
-	sheet.WriteRow(t.w, cells)
+	safecsv.WriteRow(t.w, cells)
 	_, err := t.w.Write(nil) // returns the error of an earlier write
 	return err
 }
@@ -114,13 +114,13 @@ func cellOf(field reflect.Value) string {
 	}
 	switch v := field.Interface().(type) {
 	case string:
-		return sheet.Text(v)
+		return safecsv.Text(v)
 	case []string:
-		return sheet.Text(strings.Join(v, ", "))
+		return safecsv.Text(strings.Join(v, ", "))
 	case time.Time:
 		return v.UTC().Format(time.RFC3339)
 	case *accepted.Acceptance:
-		return sheet.Text(fmt.Sprintf("by %s until %s: %s", v.Author, v.Expires.UTC().Format(time.RFC3339), v.Reason))
+		return safecsv.Text(fmt.Sprintf("by %s until %s: %s", v.Author, v.Expires.UTC().Format(time.RFC3339), v.Reason))
 	default:
 		return fmt.Sprint(v)
 	}
@@ -143,24 +143,24 @@ func (t *table) writeCoverage(c *Coverage) {
 // writeRemark writes as many cells as a row has, because strict readers demand that.
 func (t *table) writeRemark(sentence string) {
 	cells := make([]string, len(t.fields))
-	cells[0] = sheet.Text("# " + sentence)
-	sheet.WriteRow(t.w, cells)
+	cells[0] = safecsv.Text("# " + sentence)
+	safecsv.WriteRow(t.w, cells)
 }
 
 // WriteAcceptances writes acceptances as CSV.
 func WriteAcceptances(w io.Writer, all []accepted.Acceptance) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, "\ufeff") // Excel needs the byte order mark to read UTF-8
-	sheet.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
+	safecsv.WriteRow(out, []string{"id", "cve", "package", "agent", "group", "author", "reason", "created", "expires"})
 	for _, a := range all {
-		sheet.WriteRow(out, []string{
-			sheet.Text(a.ID),
-			sheet.Text(a.CVE),
-			sheet.Text(a.Package),
+		safecsv.WriteRow(out, []string{
+			safecsv.Text(a.ID),
+			safecsv.Text(a.CVE),
+			safecsv.Text(a.Package),
 			a.Agent,
-			sheet.Text(a.Group),
-			sheet.Text(a.Author),
-			sheet.Text(a.Reason),
+			safecsv.Text(a.Group),
+			safecsv.Text(a.Author),
+			safecsv.Text(a.Reason),
 			a.Created.UTC().Format(time.RFC3339),
 			a.Expires.UTC().Format(time.RFC3339),
 		})

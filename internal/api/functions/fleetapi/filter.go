@@ -13,7 +13,7 @@ import (
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -40,7 +40,7 @@ type filter struct {
 }
 
 func invalid(format string, args ...any) error {
-	return fault.New(fault.InvalidQuestion, fmt.Sprintf(format, args...))
+	return errcode.New(errcode.InvalidQuestion, fmt.Sprintf(format, args...))
 }
 
 func parseQuery(q Query, s subject) (f *filter, err error) {
@@ -120,7 +120,7 @@ func parseIDs(texts []string) ([]agent.ID, error) {
 	for i, text := range texts {
 		id, err := agent.ParseID(text)
 		if err != nil {
-			return nil, fault.New(fault.UnknownAgent, fmt.Sprintf("%.32q isn't an id such as 001", text))
+			return nil, errcode.New(errcode.UnknownAgent, fmt.Sprintf("%.32q isn't an id such as 001", text))
 		}
 		ids[i] = id
 	}

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // firstBatch is the number of agents that a later page reads at first. Each further batch is twice as large.
@@ -76,7 +76,7 @@ func (in *inquiry) checkNames(ctx context.Context) error {
 		case len(allowed) == 0 || allowed[0].ID != a.ID:
 			in.count(&host{Agent: Agent{ID: a.ID.String()}, whyLacking: "you lack the permission " + in.may.action})
 		case a.Name == "":
-			return fault.New(fault.UnknownAgent, a.ID.String())
+			return errcode.New(errcode.UnknownAgent, a.ID.String())
 		default:
 			allowed = allowed[1:]
 		}

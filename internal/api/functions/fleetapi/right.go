@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // The permissions (docs/reference/fleet.md#permissions).
@@ -132,7 +132,7 @@ func (c *Config) checkGroup(ctx context.Context, r right, group string) error {
 	case err != nil || len(r.among(membersOf(group, all))) > 0:
 		return err
 	case r.covers(newcomer(group)):
-		return fault.New(fault.GroupAbsent, group)
+		return errcode.New(errcode.GroupAbsent, group)
 	}
 	return rbac.Denied("agent:group", group)
 }

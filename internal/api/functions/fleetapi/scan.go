@@ -9,8 +9,8 @@ import (
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
-	"testudo/internal/installation/fault"
-	"testudo/internal/platform/screen"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/terminal"
 )
 
 // fewAdvisories is far below the size of a whole feed, which has thousands for each release.
@@ -59,7 +59,7 @@ type digest struct {
 	unfixedExploited []string // the known exploited CVEs of the status Unfixed
 }
 
-// stillStarting is the reason for fault.NoScanner until the node knows whether it scans.
+// stillStarting is the reason for errcode.NoScanner until the node knows whether it scans.
 const stillStarting = "The node is still starting"
 
 // IsScanningOff reports whether a question has failed because neither Testudo nor Wazuh is set up to scan.
@@ -67,13 +67,13 @@ const stillStarting = "The node is still starting"
 func IsScanningOff(err error) bool {
 	text := err.Error()
 	mayHaveFindings := strings.Contains(text, stillStarting) || strings.Contains(text, finding.WazuhScans)
-	return strings.Contains(text, fault.NoScanner.Text()) && !mayHaveFindings
+	return strings.Contains(text, errcode.NoScanner.Text()) && !mayHaveFindings
 }
 
 func newScan(in *inquiry) (*scan, error) {
 	state := in.cfg.Scanning.State()
 	if state.Matcher == nil {
-		return nil, fault.New(fault.NoScanner, cmp.Or(strings.TrimSuffix(state.WhyOff, "."), stillStarting))
+		return nil, errcode.New(errcode.NoScanner, cmp.Or(strings.TrimSuffix(state.WhyOff, "."), stillStarting))
 	}
 	list, err := in.cfg.Accepted.List()
 	if err != nil { // the error may quote an acceptance that the user may not see
@@ -273,7 +273,7 @@ func (s *scan) describe(c *Coverage) {
 // noteOmissions warns where a short or empty list would look like good news.
 func (s *scan) noteOmissions(c *Coverage) {
 	if n := len(s.unfixedExploited); n > 0 && s.in.Status == Fixable {
-		c.note("There is no fix yet for " + screen.Plural(n, "known exploited CVE") + " on these agents. " +
+		c.note("There is no fix yet for " + terminal.Plural(n, "known exploited CVE") + " on these agents. " +
 			"See the findings with the status unfixed.")
 	}
 	if s.hasOtherPackages {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"testudo/internal/agents/vulnerability/finding"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestIsScanningOff_OnlyIfNobodyHasFindings(t *testing.T) {
@@ -13,7 +13,7 @@ func TestIsScanningOff_OnlyIfNobodyHasFindings(t *testing.T) {
 		stillStarting:               false,
 		finding.WazuhScans + ", so Testudo's stays off": false,
 	} {
-		if got := IsScanningOff(fault.New(fault.NoScanner, why)); got != want {
+		if got := IsScanningOff(errcode.New(errcode.NoScanner, why)); got != want {
 			t.Errorf("%q: got %t, want %t", why, got, want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Request asks for one action on several groups.
@@ -48,7 +48,7 @@ func (r *Request) validate() error {
 	default:
 		return nil
 	}
-	return fault.New(fault.InvalidAct, mistake)
+	return errcode.New(errcode.InvalidAct, mistake)
 }
 
 // act applies a request to the groups whose state allows it, and commits the change.
@@ -122,11 +122,11 @@ func (b *Book) unseal(texts []string) (tickets []ticket, _ error) {
 		}
 		t, size, err := h.unseal(&u, text)
 		if err != nil {
-			return nil, fault.New(fault.InvalidAct, fmt.Sprintf("ticket %d: %v", i+1, err))
+			return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("ticket %d: %v", i+1, err))
 		}
 		room -= size
 		if room < 0 {
-			return nil, fault.New(fault.InvalidAct, fmt.Sprintf("the groups are too large together; choose at most %d of them at a time", i))
+			return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("the groups are too large together; choose at most %d of them at a time", i))
 		}
 		tickets = append(tickets, t)
 	}

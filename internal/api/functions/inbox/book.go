@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -139,7 +139,7 @@ func (b *Book) ready(ctx context.Context) error {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	if b.failure != nil {
-		return fault.Wrap(fault.NoInbox, "the master can't read it; 'testudo doctor' there says why", b.failure)
+		return errcode.Wrap(errcode.NoInbox, "the master can't read it; 'testudo doctor' there says why", b.failure)
 	}
 	return nil
 }
@@ -160,10 +160,10 @@ func (b *Book) commit(ctx context.Context, h head, records map[string][]byte) er
 	records[headKey], _ = pack(&h)
 	err := b.store.Commit(ctx, records)
 	if errors.Is(err, ledger.ErrDeposed) {
-		return fault.Wrap(fault.MasterChanged, nil, err)
+		return errcode.Wrap(errcode.MasterChanged, nil, err)
 	}
 	if err != nil {
-		return fault.Wrap(fault.NoInbox, "the master can't store the change: "+err.Error(), err)
+		return errcode.Wrap(errcode.NoInbox, "the master can't store the change: "+err.Error(), err)
 	}
 	b.isHeadSaved.Store(true)
 	return nil

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
@@ -133,19 +133,19 @@ func TestAct_RefusesWholeRequests(t *testing.T) {
 		who     *dapi.Call
 		text    string
 		tickets []string
-		want    fault.Code
+		want    errcode.Code
 	}{
-		"no reason":          {as("a"), " ", []string{own}, fault.InvalidAct},
-		"long text":          {as("a"), strings.Repeat("é", MaxText+1), []string{own}, fault.InvalidAct},
-		"no group":           {as("a"), "x", nil, fault.InvalidAct},
-		"too many":           {as("a"), "x", strings.Fields(strings.Repeat(own+" ", MaxGroups+1)), fault.InvalidAct},
-		"forged":             {as("a"), "x", []string{own, foreign}, fault.InvalidAct},
-		"hidden agent":       {d.with(ofAgent1), "x", []string{own, other}, fault.PermissionDenied},
-		"agent only to read": {d.with(readsAll), "x", []string{other}, fault.PermissionDenied},
-		"former holder":      {d.with(ofAgent1), "x", []string{d.look(former).Ticket}, fault.PermissionDenied},
-		"reader":             {d.with(`{"rbac_mode":"white","agent:read":{"agent:id:*":"allow"}}`), "x", []string{own}, fault.PermissionDenied},
+		"no reason":          {as("a"), " ", []string{own}, errcode.InvalidAct},
+		"long text":          {as("a"), strings.Repeat("é", MaxText+1), []string{own}, errcode.InvalidAct},
+		"no group":           {as("a"), "x", nil, errcode.InvalidAct},
+		"too many":           {as("a"), "x", strings.Fields(strings.Repeat(own+" ", MaxGroups+1)), errcode.InvalidAct},
+		"forged":             {as("a"), "x", []string{own, foreign}, errcode.InvalidAct},
+		"hidden agent":       {d.with(ofAgent1), "x", []string{own, other}, errcode.PermissionDenied},
+		"agent only to read": {d.with(readsAll), "x", []string{other}, errcode.PermissionDenied},
+		"former holder":      {d.with(ofAgent1), "x", []string{d.look(former).Ticket}, errcode.PermissionDenied},
+		"reader":             {d.with(`{"rbac_mode":"white","agent:read":{"agent:id:*":"allow"}}`), "x", []string{own}, errcode.PermissionDenied},
 	} {
-		if _, err := d.try(c.who, Close, c.text, c.tickets...); !fault.Has(err, c.want) {
+		if _, err := d.try(c.who, Close, c.text, c.tickets...); !errcode.Has(err, c.want) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -169,7 +169,7 @@ func TestBook_IsBounded(t *testing.T) {
 		for i := range 30 {
 			d.do("a", Note, fmt.Sprint(i), shown)
 		}
-		if _, err := d.try(d.with(ofAgent1), Note, "beyond the quota", shown); !fault.Has(err, fault.InvalidAct) {
+		if _, err := d.try(d.with(ofAgent1), Note, "beyond the quota", shown); !errcode.Has(err, errcode.InvalidAct) {
 			t.Errorf("a limited user has no quota: %v", err)
 		}
 		h := openDesk(t, d.dir).wantHistory(as("a"), HistoryQuery{Limit: 1}, "a note 29")
@@ -208,7 +208,7 @@ func TestLoad_RefusesWhatItCantRead(t *testing.T) {
 	for _, text := range []string{"{", `{"version":1,"records":{"1/act/1":"AAAA"}}`, `{"version":1,"records":{"2/act/1":"AAAA"}}`} {
 		dir := openDesk(t, t.TempDir()).dir
 		check.Must(t, os.WriteFile(filepath.Join(dir, ledger.StorePath(ledger.Inbox)), []byte(text), 0o600))
-		if err := openDesk(t, dir).ready(t.Context()); !fault.Has(err, fault.NoInbox) {
+		if err := openDesk(t, dir).ready(t.Context()); !errcode.Has(err, errcode.NoInbox) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

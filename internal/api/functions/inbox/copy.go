@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
 )
 
 // This file has both ends of the exchange in which a worker fetches the master's marks.
 
-var protocol = rollcall.Protocol{Feature: feature, Command: "t_marks"}
+var protocol = fanout.Protocol{Feature: feature, Command: "t_marks"}
 
 // pageBytes is about the size of one reply.
 const pageBytes = 1 << 20
@@ -25,12 +25,12 @@ type page struct {
 
 // Offer implements member.Exchange.
 func (b *Book) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
-	rollcall.HandleSlow(mux, protocol.Command, rollcall.MaxRequest, b.changesAfter)
+	fanout.HandleSlow(mux, protocol.Command, fanout.MaxRequest, b.changesAfter)
 	return func(context.Context) {}
 }
 
 func (b *Book) changesAfter(ctx context.Context, payload []byte) ([]byte, error) {
-	have, err := rollcall.Parse[Version](payload)
+	have, err := fanout.Parse[Version](payload)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (b *Book) changesAfter(ctx context.Context, payload []byte) ([]byte, error)
 
 // Copy is a worker's copy of the marks. It is only in memory, and catches up when a search needs that.
 type Copy struct {
-	calls rollcall.Worker
+	calls fanout.Worker
 	fetch func(ctx context.Context, payload []byte) ([]byte, error)
 
 	turn    chan struct{} // a mutex that guards the next fields

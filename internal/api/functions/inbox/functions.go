@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Module holds the functions of the distributed API. Searches call the two that are named here.
@@ -38,7 +38,7 @@ func define[A, R any](b *Book, name string, run func(context.Context, *dapi.Call
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
 		if b == nil {
 			why := cmp.Or(c.WhyAlone, "the request isn't for the master")
-			return nil, fault.New(fault.NoInbox, "this node can't ask the master, because "+why)
+			return nil, errcode.New(errcode.NoInbox, "this node can't ask the master, because "+why)
 		}
 		if err := b.ready(ctx); err != nil {
 			return nil, err

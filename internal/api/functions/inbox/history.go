@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // MaxHistory bounds the entries of one answer.
@@ -43,10 +43,10 @@ func (b *Book) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*Hist
 	}
 	since, until, err := alertquery.Period(q.Since, q.Until, time.Now().Add(time.Millisecond))
 	if err != nil {
-		return nil, fault.New(fault.InvalidAct, err.Error())
+		return nil, errcode.New(errcode.InvalidAct, err.Error())
 	}
 	if q.Offset < 0 || q.Limit < 0 || q.Limit > MaxHistory {
-		return nil, fault.New(fault.InvalidAct, fmt.Sprintf("the limit must be from 1 to %d, and the offset 0 or more", MaxHistory))
+		return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("the limit must be from 1 to %d, and the offset 0 or more", MaxHistory))
 	}
 	v, err := b.viewerOf(ctx, c.Permissions, q.Group)
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Limits of one act.
@@ -36,7 +36,7 @@ func (b *Book) checkQuota(next *act) error {
 		}
 	}
 	if used > b.limits.dailyBytes {
-		return fault.New(fault.InvalidAct,
+		return errcode.New(errcode.InvalidAct,
 			"you have used your share of the inbox for 24 hours; go on later, or ask a user who may read all agents")
 	}
 	return nil

@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Status is the result of StatusFunction.
@@ -32,7 +32,7 @@ type describeArgs struct {
 // describe returns the standing of each group of a search, or nil for a group that the user may not see.
 func (b *Book) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([]*Standing, error) {
 	if len(args.Groups) > MaxGroups {
-		return nil, fault.New(fault.InvalidAct, "there are too many groups")
+		return nil, errcode.New(errcode.InvalidAct, "there are too many groups")
 	}
 	v, err := b.viewerOf(ctx, c.Permissions, "")
 	if err != nil {

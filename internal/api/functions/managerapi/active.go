@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
@@ -69,10 +69,10 @@ func (a *API) activeConf(ctx context.Context, c *dapi.Call, args activeArgs) (re
 }
 
 // findComponent returns the component that a request names. Errors:
-// fault.ComponentMissing, UnknownComponent, ConfigUnknown.
+// errcode.ComponentMissing, UnknownComponent, ConfigUnknown.
 func findComponent(args activeArgs) (component, error) {
 	if args.Component == "" || args.Config == "" {
-		return component{}, fault.New(fault.ComponentMissing, nil)
+		return component{}, errcode.New(errcode.ComponentMissing, nil)
 	}
 	names := make([]string, len(components))
 	for i, part := range components {
@@ -81,19 +81,19 @@ func findComponent(args activeArgs) (component, error) {
 			continue
 		}
 		if len(args.Config) > maxConfigName || strings.ContainsFunc(args.Config, func(r rune) bool { return r <= ' ' || r > '~' }) {
-			return part, unknownConfig(fault.ConfigUnknown, args)
+			return part, unknownConfig(errcode.ConfigUnknown, args)
 		}
 		return part, nil
 	}
-	return component{}, fault.New(fault.UnknownComponent, "Valid components: "+strings.Join(names, ", "))
+	return component{}, errcode.New(errcode.UnknownComponent, "Valid components: "+strings.Join(names, ", "))
 }
 
-func unknownConfig(code fault.Code, args activeArgs) error {
-	return fault.New(code, args.Component+":"+args.Config)
+func unknownConfig(code errcode.Code, args activeArgs) error {
+	return errcode.New(code, args.Component+":"+args.Config)
 }
 
 // queryActiveConfig asks a local daemon for its active configuration. A bad request
-// results in fault.SocketRefused, ComponentSilent, ConfigUnknown or an error of
+// results in errcode.SocketRefused, ComponentSilent, ConfigUnknown or an error of
 // findComponent.
 func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Object, error) {
 	part, err := findComponent(args)
@@ -124,10 +124,10 @@ func (a *API) queryActiveConfig(ctx context.Context, args activeArgs) (result.Ob
 }
 
 // encodeSection converts a section returned by Config.Section to a JSON object. A nil
-// section gives fault.ConfigUnknown.
+// section gives errcode.ConfigUnknown.
 func encodeSection(section any, args activeArgs) (result.Object, error) {
 	if section == nil {
-		return nil, unknownConfig(fault.ConfigUnknown, args)
+		return nil, unknownConfig(errcode.ConfigUnknown, args)
 	}
 	text, err := json.Marshal(section)
 	if err != nil {
@@ -137,9 +137,9 @@ func encodeSection(section any, args activeArgs) (result.Object, error) {
 }
 
 // notConfigured returns the error for a component whose socket does not exist.
-func notConfigured(component string) *fault.Error {
-	return &fault.Error{
-		Code: fault.SocketRefused, Class: fault.ClassBadRequest,
+func notConfigured(component string) *errcode.Error {
+	return &errcode.Error{
+		Code: errcode.SocketRefused, Class: errcode.ClassBadRequest,
 		Extra: "Please verify that the component '" + component + "' is properly configured",
 	}
 }
@@ -167,11 +167,11 @@ func (a *API) fromText(args activeArgs, answer []byte) (result.Object, error) {
 }
 
 // configErrorCode maps a daemon's error reply to "getconfig" to an API error code.
-func configErrorCode(reply string) fault.Code {
+func configErrorCode(reply string) errcode.Code {
 	if strings.Contains(reply, "No such file or directory") || strings.Contains(reply, "Cannot send request") {
-		return fault.ComponentSilent
+		return errcode.ComponentSilent
 	}
-	return fault.ConfigUnknown
+	return errcode.ConfigUnknown
 }
 
 // withPassword decodes a daemon's configuration. If it is wazuh-authd's and has
@@ -221,14 +221,14 @@ func (a *API) agentConfig(ctx context.Context, c *dapi.Call, args agentConfigArg
 		return nil, err
 	}
 	if len(scope.found) == 0 {
-		return nil, fault.New(fault.UnknownAgent, nil)
+		return nil, errcode.New(errcode.UnknownAgent, nil)
 	}
 	target := scope.found[0]
 	if target.status != "active" {
-		return nil, fault.New(fault.ActiveOnly, nil)
+		return nil, errcode.New(errcode.ActiveOnly, nil)
 	}
 	if !target.atLeast(3, 7, 0) {
-		return nil, &fault.Error{Code: fault.AgentTooOld, Class: fault.ClassInternal, Extra: "Minimum required version is Wazuh v3.7.0"}
+		return nil, &errcode.Error{Code: errcode.AgentTooOld, Class: errcode.ClassInternal, Extra: "Minimum required version is Wazuh v3.7.0"}
 	}
 	conf, err := a.queryAgentConfig(ctx, target.id, args.activeArgs)
 	if err != nil {
@@ -248,7 +248,7 @@ func (a *API) queryAgentConfig(ctx context.Context, id agent.ID, args activeArgs
 	}
 	answer, err := a.ask(ctx, layout.ListenerSocket, []byte(id.String()+" "+args.Component+" getconfig "+args.Config))
 	if errors.Is(err, errNoSocket) {
-		return nil, &fault.Error{Code: fault.SocketRefused, Class: fault.ClassInternal, Extra: a.path(layout.ListenerSocket)}
+		return nil, &errcode.Error{Code: errcode.SocketRefused, Class: errcode.ClassInternal, Extra: a.path(layout.ListenerSocket)}
 	} else if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/dotted"
 )
@@ -46,7 +46,7 @@ type scope struct {
 // failUnknown records the requested agents that don't exist as failed items.
 func (s *scope) failUnknown(r *result.Affected) {
 	if len(s.unknown) > 0 {
-		r.Fail(fault.New(fault.UnknownAgent, nil), fault.TextIDs(s.unknown...)...)
+		r.Fail(errcode.New(errcode.UnknownAgent, nil), errcode.TextIDs(s.unknown...)...)
 	}
 }
 
@@ -54,7 +54,7 @@ func (s *scope) failUnknown(r *result.Affected) {
 // Call it last: Wazuh lists this failure after all others (docs/internals/dapi.md#permissions).
 func (s *scope) failDenied(r *result.Affected) {
 	if len(s.denied) > 0 {
-		r.Fail(rbac.Denied(agentID, s.denied...), fault.TextIDs(s.denied...)...)
+		r.Fail(rbac.Denied(agentID, s.denied...), errcode.TextIDs(s.denied...)...)
 	}
 }
 
@@ -160,21 +160,21 @@ func (a *API) ids(ctx context.Context, statement string) (list []string, err err
 }
 
 // sql runs a statement on the agent database and decodes the rows. Errors:
-// fault.DatabaseUnreachable, DatabaseRefused, DatabaseNotJSON.
+// errcode.DatabaseUnreachable, DatabaseRefused, DatabaseNotJSON.
 func sql[Row any](ctx context.Context, a *API, statement string) (rows []Row, err error) {
 	answer, err := a.ask(ctx, layout.DatabaseSocket, []byte("global sql "+statement))
 	switch {
-	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused), fault.Has(err, fault.SocketIO):
-		return nil, fault.Wrap(fault.DatabaseUnreachable, nil, err)
+	case errors.Is(err, errNoSocket), errcode.Has(err, errcode.SocketRefused), errcode.Has(err, errcode.SocketIO):
+		return nil, errcode.Wrap(errcode.DatabaseUnreachable, nil, err)
 	case err != nil:
 		return nil, err
 	}
 	word, rest, err := splitTextReply(answer)
 	if err != nil || word != "ok" {
-		return nil, fault.New(fault.DatabaseRefused, nil)
+		return nil, errcode.New(errcode.DatabaseRefused, nil)
 	}
 	if err := json.Unmarshal(rest, &rows); err != nil {
-		return nil, fault.Wrap(fault.DatabaseNotJSON, nil, err)
+		return nil, errcode.Wrap(errcode.DatabaseNotJSON, nil, err)
 	}
 	return rows, nil
 }

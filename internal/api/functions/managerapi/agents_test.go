@@ -9,24 +9,24 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
 func TestAgentConfig(t *testing.T) {
 	tests := []struct {
 		name, row, answer, want string
-		code                    fault.Code
+		code                    errcode.Code
 	}{
 		{"active", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `ok {"client":{"a":1}}`, `{"data":{"client":{"a":1}}}`, 0},
 		{"nothing", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `ok {}`, `{"data":{}}`, 0},
-		{"silent", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err Cannot send request`, "", fault.ComponentSilent},
-		{"unknown", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err x`, "", fault.ConfigUnknown},
-		{"one word", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `x`, "", fault.ComponentFailed},
-		{"type marker", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `ok {"a":{"__callable__":{}}}`, "", fault.ComponentFailed},
-		{"not active", `{"id":1,"connection_status":"disconnected","version":"Wazuh v4.7.5"}`, ``, "", fault.ActiveOnly},
-		{"old", `{"id":1,"connection_status":"active","version":"Wazuh v3.6.1"}`, ``, "", fault.AgentTooOld},
-		{"not there", ``, ``, "", fault.UnknownAgent},
+		{"silent", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err Cannot send request`, "", errcode.ComponentSilent},
+		{"unknown", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `err x`, "", errcode.ConfigUnknown},
+		{"one word", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `x`, "", errcode.ComponentFailed},
+		{"type marker", `{"id":1,"connection_status":"active","version":"Wazuh v4.7.5"}`, `ok {"a":{"__callable__":{}}}`, "", errcode.ComponentFailed},
+		{"not active", `{"id":1,"connection_status":"disconnected","version":"Wazuh v4.7.5"}`, ``, "", errcode.ActiveOnly},
+		{"old", `{"id":1,"connection_status":"active","version":"Wazuh v3.6.1"}`, ``, "", errcode.AgentTooOld},
+		{"not there", ``, ``, "", errcode.UnknownAgent},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -49,10 +49,10 @@ func TestAgentConfig(t *testing.T) {
 		})
 	}
 	h := newFixture(t)
-	if o := h.call("wazuh.agent.get_agent_config", `{"agent_list": ["001"], "component": "agent", "config": "client"}`); o.Err == nil || o.Err.Code != fault.DatabaseUnreachable {
+	if o := h.call("wazuh.agent.get_agent_config", `{"agent_list": ["001"], "component": "agent", "config": "client"}`); o.Err == nil || o.Err.Code != errcode.DatabaseUnreachable {
 		t.Errorf("without a database: %s, want 2005", o.JSON())
 	}
-	if o := h.call("wazuh.agent.get_agent_config", `{}`); o.Err == nil || o.Err.Code != fault.Unspecified {
+	if o := h.call("wazuh.agent.get_agent_config", `{}`); o.Err == nil || o.Err.Code != errcode.Unspecified {
 		t.Errorf("no agent named: %s, want 1000", o.JSON())
 	}
 }
@@ -90,11 +90,11 @@ func TestDaemonStatsOfAgents(t *testing.T) {
 	if got := strings.ReplaceAll(string(r.Items[0]), " ", ""); got != want {
 		t.Errorf("item %s\nwant %s", got, want)
 	}
-	failed := map[fault.Code]string{}
+	failed := map[errcode.Code]string{}
 	for _, f := range r.Failed {
 		failed[f.Err.Code] = fmt.Sprint(f.IDs)
 	}
-	if failed[fault.ManagerAgent] != "[000]" || failed[fault.AgentInactive] != "[003]" || failed[fault.UnknownAgent] != "[009]" || len(failed) != 3 {
+	if failed[errcode.ManagerAgent] != "[000]" || failed[errcode.AgentInactive] != "[003]" || failed[errcode.UnknownAgent] != "[009]" || len(failed) != 3 {
 		t.Errorf("failed %v", failed)
 	}
 	if got := len(h.requests(layout.ListenerSocket)); got != 2 {
@@ -119,7 +119,7 @@ func TestAgentStats_DeniedListedLast(t *testing.T) {
 		if !ok || len(r.Failed) < 2 {
 			t.Fatalf("%s: answer %s", function, o.JSON())
 		}
-		if first, last := r.Failed[0].Err.Code, r.Failed[len(r.Failed)-1].Err.Code; first != fault.UnknownAgent || last != fault.PermissionDenied {
+		if first, last := r.Failed[0].Err.Code, r.Failed[len(r.Failed)-1].Err.Code; first != errcode.UnknownAgent || last != errcode.PermissionDenied {
 			t.Errorf("%s: failed first %d, last %d", function, first, last)
 		}
 	}
@@ -146,7 +146,7 @@ func TestComponentStats(t *testing.T) {
 		late := ""
 		for _, f := range r.Failed {
 			entry := fmt.Sprintf(" %d%v", f.Err.Code, f.IDs)
-			if f.Err.Code == fault.UnknownAgent {
+			if f.Err.Code == errcode.UnknownAgent {
 				late = entry
 				continue
 			}

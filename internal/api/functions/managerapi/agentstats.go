@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -41,12 +41,12 @@ func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentAr
 		if stop := cancelCause(ctx); stop != nil {
 			return nil, stop
 		}
-		var numbered *fault.Error
+		var numbered *errcode.Error
 		switch {
 		case err == nil:
 			err = r.Add(item)
 		case errors.As(err, &numbered):
-			r.Fail(numbered, fault.TextID(target.id.String()))
+			r.Fail(numbered, errcode.TextID(target.id.String()))
 			err = nil
 		}
 		if err != nil {
@@ -58,16 +58,16 @@ func (a *API) componentStats(ctx context.Context, c *dapi.Call, args componentAr
 
 // queryComponentStats asks one agent for the statistics of a component.
 func (a *API) queryComponentStats(ctx context.Context, target agentState, component string) (result.Object, error) {
-	internal := func(code fault.Code, extra any) error {
-		return &fault.Error{Code: code, Class: fault.ClassInternal, Extra: extra}
+	internal := func(code errcode.Code, extra any) error {
+		return &errcode.Error{Code: code, Class: errcode.ClassInternal, Extra: extra}
 	}
 	switch {
 	case target.version == "":
-		return nil, internal(fault.NoAgentVersion, nil)
+		return nil, internal(errcode.NoAgentVersion, nil)
 	case !target.atLeast(4, 2, 0):
-		return nil, internal(fault.AgentTooOld, "Minimum required version is 4.2.0")
+		return nil, internal(errcode.AgentTooOld, "Minimum required version is 4.2.0")
 	case target.id == agent.Manager && component == agentComponent:
-		return nil, fault.New(fault.NotForManager, nil)
+		return nil, errcode.New(errcode.NotForManager, nil)
 	}
 	socket, text := layout.ListenerSocket, target.id.String()+" "+component+" getstate"
 	if target.id == agent.Manager {
@@ -75,7 +75,7 @@ func (a *API) queryComponentStats(ctx context.Context, target agentState, compon
 	}
 	answer, err := a.ask(ctx, socket, []byte(text))
 	if errors.Is(err, errNoSocket) {
-		return nil, internal(fault.SocketRefused, nil)
+		return nil, internal(errcode.SocketRefused, nil)
 	} else if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func parseComponentStats(answer []byte) (result.Object, error) {
 		if err != nil {
 			return nil, err
 		}
-		return nil, &fault.Error{Code: fault.ComponentSilent, Class: fault.ClassBadRequest, Extra: string(why)}
+		return nil, &errcode.Error{Code: errcode.ComponentSilent, Class: errcode.ClassBadRequest, Extra: string(why)}
 	}
 	item, err := decodeObject(v.Data)
 	if err != nil {

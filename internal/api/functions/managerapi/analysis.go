@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
@@ -83,7 +83,7 @@ func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (r
 	case !c.Permissions.Allows(logtestRun, noResource+":*"):
 		return nil, rbac.Denied(noResource)
 	case args.Token == nil:
-		return nil, fault.New(fault.LogtestToken, nil)
+		return nil, errcode.New(errcode.LogtestToken, nil)
 	}
 	answer, err := a.askLogtest(ctx, "remove_session", map[string]any{"token": args.Token})
 	if err != nil {
@@ -104,11 +104,11 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	}
 	if len(request) > maxLogtestBytes {
 		text := fmt.Sprintf("the request has %d bytes; shorten the event to less than 64 KiB", len(request))
-		return nil, fault.New(fault.LogtestRefused, text)
+		return nil, errcode.New(errcode.LogtestRefused, text)
 	}
 	answer, err := a.ask(ctx, layout.LogtestSocket, request)
 	if errors.Is(err, errNoSocket) {
-		return nil, &fault.Error{Code: fault.SocketMissing, Class: fault.ClassInternal, Extra: path.Base(layout.LogtestSocket)}
+		return nil, &errcode.Error{Code: errcode.SocketMissing, Class: errcode.ClassInternal, Extra: path.Base(layout.LogtestSocket)}
 	} else if err != nil {
 		return nil, err
 	}
@@ -118,9 +118,9 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	case err != nil:
 		return nil, err
 	case *reply.Error != 0:
-		return nil, fault.New(fault.LogtestRefused, reply.Message)
+		return nil, errcode.New(errcode.LogtestRefused, reply.Message)
 	case result.HasTypeMarker(answer):
-		return nil, fault.New(fault.LogtestRefused, "the event has a field name that the cluster protocol reserves")
+		return nil, errcode.New(errcode.LogtestRefused, "the event has a field name that the cluster protocol reserves")
 	}
 	return answer, nil
 }
@@ -181,7 +181,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 	socket := unixsock.OneWayClient{Path: a.path(layout.EventSocket)}
 	if err := socket.Connect(); err != nil {
 		note("API event not sent")
-		return nil, fault.Wrap(fault.QueueUnreachable, layout.EventSocket, err)
+		return nil, errcode.Wrap(errcode.QueueUnreachable, layout.EventSocket, err)
 	}
 	defer socket.Close()
 	deadline := time.Now().Add(a.cfg.SocketTimeout)
@@ -190,14 +190,14 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 		AllMsg: "All events were forwarded to analisysd", SomeMsg: "Some events were forwarded to analisysd",
 		NoneMsg: "No events were forwarded to analisysd",
 	}
-	tooLarge := fault.New(fault.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
-	unsent := &fault.Error{Code: fault.SocketIO, Class: fault.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
+	tooLarge := errcode.New(errcode.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
+	unsent := &errcode.Error{Code: errcode.SocketIO, Class: errcode.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
 	for _, event := range args.Events {
 		if len(eventHeader)+len(event) > maxEventBytes {
-			r.Fail(tooLarge, fault.TextID(event))
+			r.Fail(tooLarge, errcode.TextID(event))
 			note("API event too long")
 		} else if err := socket.Send(ctx, []byte(eventHeader+event), time.Until(deadline)); err != nil {
-			r.Fail(unsent, fault.TextID(event))
+			r.Fail(unsent, errcode.TextID(event))
 			note("API event not sent")
 		} else if err := r.Add(event); err != nil {
 			return nil, err

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -22,7 +22,7 @@ const (
 
 func TestLogtest(t *testing.T) {
 	h := newFixture(t)
-	if e := h.failure(h.call(runLogtest, `{}`)); e.Code != fault.SocketMissing {
+	if e := h.failure(h.call(runLogtest, `{}`)); e.Code != errcode.SocketMissing {
 		t.Errorf("without the socket: %v", e)
 	}
 	for _, c := range []struct{ function, args, sent, reply, want string }{
@@ -66,7 +66,7 @@ func TestLogtest(t *testing.T) {
 
 func TestSendEvents(t *testing.T) {
 	h := newFixture(t)
-	if e := h.failure(h.call(sendEvents, `{"events": ["a"]}`)); e.Code != fault.QueueUnreachable {
+	if e := h.failure(h.call(sendEvents, `{"events": ["a"]}`)); e.Code != errcode.QueueUnreachable {
 		t.Errorf("without the socket: %v", e)
 	}
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: filepath.Join(h.dir, layout.EventSocket), Net: "unixgram"})
@@ -76,7 +76,7 @@ func TestSendEvents(t *testing.T) {
 	defer conn.Close()
 	longest := strings.Repeat("x", maxEventBytes-len(eventHeader))
 	o := h.call(sendEvents, `{"events": ["first", "`+longest+`x", "`+longest+`"]}`)
-	if e := h.failure(o); e.Code != fault.QueueMessage || o.Result.(*result.Affected).Total != 2 {
+	if e := h.failure(o); e.Code != errcode.QueueMessage || o.Result.(*result.Affected).Total != 2 {
 		t.Errorf("with an event that is too long: %.300s", o.JSON())
 	}
 	buf := make([]byte, 2*maxEventBytes)
@@ -90,7 +90,7 @@ func TestSendEvents(t *testing.T) {
 	var log strings.Builder
 	h.build(Config{SocketTimeout: 50 * time.Millisecond, Log: slog.New(slog.NewTextHandler(&log, nil))})
 	o = h.call(sendEvents, `{"events": ["`+strings.Join(slices.Repeat([]string{longest[:4000]}, 2000), `","`)+`"]}`)
-	if e := h.failure(o); e.Code != fault.SocketIO {
+	if e := h.failure(o); e.Code != errcode.SocketIO {
 		t.Errorf("with a full socket: %v", e)
 	}
 	if strings.Count(log.String(), `reason="API event not sent"`) != 1 {

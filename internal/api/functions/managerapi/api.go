@@ -13,8 +13,8 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/dropped"
 	"testudo/internal/platform/logging"
@@ -33,12 +33,12 @@ const (
 
 // Config describes the node that the functions run on.
 type Config struct {
-	Dir      string           // the installation directory
-	Home     confine.Dir      // Dir, opened for confined access
-	Release  *release.Current // the version that the node presents
-	Stored   *release.Current // the release of Wazuh's daemons in the installation
-	Alone    bool             // the cluster is disabled; replies say "manager" instead of a node name
-	Embedded []string         // daemons that this process replaces
+	Dir      string                // the installation directory
+	Home     confine.Dir           // Dir, opened for confined access
+	Release  *wazuhversion.Current // the version that the node presents
+	Stored   *wazuhversion.Current // the release of Wazuh's daemons in the installation
+	Alone    bool                  // the cluster is disabled; replies say "manager" instead of a node name
+	Embedded []string              // daemons that this process replaces
 
 	// Starting reports whether a daemon listed in Embedded is still starting. If
 	// Starting is nil, all of them count as running.
@@ -214,8 +214,8 @@ func (a *API) newNodeResult(done, some, failed string) *result.Affected {
 // failNode handles an error of an API function. If the request caused it, failNode adds
 // this node to r's failed items and returns nil. It returns any other error unchanged.
 func (a *API) failNode(c *dapi.Call, r *result.Affected, err error) error {
-	if f := fault.From(err); f != nil && f.HasIDs() {
-		r.Fail(f, fault.TextID(a.nodeName(c)))
+	if f := errcode.From(err); f != nil && f.HasIDs() {
+		r.Fail(f, errcode.TextID(a.nodeName(c)))
 		return nil
 	}
 	return err

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // apiConf implements get_api_config: it returns the settings of this node's API.
@@ -37,7 +37,7 @@ func (a *API) apiConf(_ context.Context, c *dapi.Call, _ noArgs) (result.Result,
 func (a *API) apiSettings() (config.APIConf, error) {
 	conf, err := config.ReadAPIConf(a.cfg.Dir)
 	if err != nil {
-		return conf, fault.Wrap(fault.Unspecified, config.APIConfPath+" cannot be used: "+a.relative(err.Error()), err)
+		return conf, errcode.Wrap(errcode.Unspecified, config.APIConfPath+" cannot be used: "+a.relative(err.Error()), err)
 	}
 	return conf, nil
 }

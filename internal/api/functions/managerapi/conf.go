@@ -10,9 +10,9 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/ossecjson"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // maxConfBytes limits the size of ossec.conf, for both reading and writing.
@@ -58,22 +58,22 @@ func (a *API) readConf(_ context.Context, c *dapi.Call, args confArgs) (result.R
 	return r2, err
 }
 
-// confText reads ossec.conf from disk. If it can't, it returns fault.UnknownComponent
+// confText reads ossec.conf from disk. If it can't, it returns errcode.UnknownComponent
 // (error 1101).
 func (a *API) confText() ([]byte, error) {
 	text, err := readFile(a.path(config.ConfPath), maxConfBytes)
 	if err != nil {
-		return nil, fault.Wrap(fault.UnknownComponent, "the configuration cannot be read", err)
+		return nil, errcode.Wrap(errcode.UnknownComponent, "the configuration cannot be read", err)
 	}
 	return text, nil
 }
 
 // confItem converts ossec.conf, or the requested section or field of it, to JSON.
-// Errors: fault.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
-func confItem(of release.Release, text []byte, args confArgs) (json.RawMessage, error) {
+// Errors: errcode.UnknownComponent, InvalidSection, SectionAbsent, InvalidField.
+func confItem(of wazuhversion.Release, text []byte, args confArgs) (json.RawMessage, error) {
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if err != nil {
-		return nil, fault.Wrap(fault.UnknownComponent, err.Error(), err)
+		return nil, errcode.Wrap(errcode.UnknownComponent, err.Error(), err)
 	}
 	sections, err := ossecjson.Main(of, roots)
 	if err != nil {
@@ -85,9 +85,9 @@ func confItem(of release.Release, text []byte, args confArgs) (json.RawMessage, 
 	section := sections.Get(args.Section)
 	switch {
 	case !ossecjson.Known(of, args.Section):
-		return nil, fault.New(fault.InvalidSection, args.Section)
+		return nil, errcode.New(errcode.InvalidSection, args.Section)
 	case section == nil:
-		return nil, fault.New(fault.SectionAbsent, args.Section)
+		return nil, errcode.New(errcode.SectionAbsent, args.Section)
 	case args.Field != "":
 		if section, err = confField(section, args.Field); err != nil {
 			return nil, err
@@ -111,7 +111,7 @@ func confField(section json.RawMessage, field string) (json.RawMessage, error) {
 		}
 		value := o.Get(field)
 		if value == nil {
-			return nil, fault.New(fault.InvalidField, nil)
+			return nil, errcode.New(errcode.InvalidField, nil)
 		}
 		return result.Object{{Name: field, Value: value}}, nil
 	}

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestReadConf(t *testing.T) {
@@ -18,16 +18,16 @@ func TestReadConf(t *testing.T) {
 		`<ruleset><rule_dir>a</rule_dir><rule_dir>b</rule_dir><rule_dir>a</rule_dir></ruleset><global><white_list>x</white_list></global></ossec_config>`
 	tests := []struct {
 		name, kwargs, want string
-		code               fault.Code
+		code               errcode.Code
 	}{
 		{"section", `{"section": "global"}`, `[{"global": {"white_list":["x"]}}]`, 0},
 		{"field of a list of sections", `{"section": "remote", "field": "port"}`, `[{"remote": [{"port": "1"},{"port": "2"}]}]`, 0},
-		{"field missing in one section", `{"section": "remote", "field": "zz"}`, "", fault.InvalidField},
+		{"field missing in one section", `{"section": "remote", "field": "zz"}`, "", errcode.InvalidField},
 		{"distinct directories", `{"section": "ruleset", "field": "rule_dir", "distinct": true}`, `[{"ruleset": {"rule_dir": ["a","b"]}}]`, 0},
 		{"repeated directories", `{"section": "ruleset", "field": "rule_dir"}`, `[{"ruleset": {"rule_dir": ["a","b","a"]}}]`, 0},
-		{"unsupported section", `{"section": "client_buffer"}`, "", fault.InvalidSection},
-		{"case of a section", `{"section": "Global"}`, "", fault.InvalidSection},
-		{"a section that is not there", `{"section": "auth"}`, "", fault.SectionAbsent},
+		{"unsupported section", `{"section": "client_buffer"}`, "", errcode.InvalidSection},
+		{"case of a section", `{"section": "Global"}`, "", errcode.InvalidSection},
+		{"a section that is not there", `{"section": "auth"}`, "", errcode.SectionAbsent},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -52,7 +52,7 @@ func TestReadConf_Unreadable(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newFixture(t)
 			h.write("etc/ossec.conf", file)
-			if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{}`)); got.Code != fault.UnknownComponent {
+			if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{}`)); got.Code != errcode.UnknownComponent {
 				t.Errorf("error %v, want 1101", got)
 			}
 		})
@@ -64,13 +64,13 @@ func TestReadConf_Unreadable(t *testing.T) {
 	if err := syscall.Mkfifo(filepath.Join(h.dir, "etc/ossec.conf"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{"raw": true}`)); got.Code != fault.UnknownComponent {
+	if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{"raw": true}`)); got.Code != errcode.UnknownComponent {
 		t.Errorf("FIFO: error %v, want 1101", got)
 	}
 	if err := os.Remove(filepath.Join(h.dir, "etc/ossec.conf")); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{"raw": true}`)); got.Code != fault.UnknownComponent {
+	if got := h.failure(h.call("wazuh.manager.read_ossec_conf", `{"raw": true}`)); got.Code != errcode.UnknownComponent {
 		t.Errorf("no file: error %v, want 1101", got)
 	}
 }
@@ -81,17 +81,17 @@ func TestUpdateConf_Refused(t *testing.T) {
 	add := func(section string) string { return conf("w3") + "<ossec_config>" + section + "</ossec_config>" }
 	tests := []struct {
 		name, conf string
-		code       fault.Code
+		code       errcode.Code
 	}{
-		{"nothing", "", fault.InvalidConfig},
-		{"a tag left open", "<ossec_config><bb></ossec_config>", fault.InvalidXML},
-		{"no element", "a < b & c", fault.InvalidXML},
-		{"tag over several lines", "<ossec_config>\n<aa\n x=\"1\">\n</aa></ossec_config>", fault.InvalidXML},
-		{"a command to be run", add("<localfile><command>rm x</command></localfile>"), fault.RemoteCommand},
-		{"a command of a module", add(`<wodle name="command"><command>rm x</command></wodle>`), fault.RemoteCommand},
-		{"limits of events", add("<global><limits><eps><maximum>1</maximum></eps></limits></global>"), fault.ProtectedSection},
-		{"higher versions", add("<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>"), fault.HigherVersions},
-		{"invalid cluster section", strings.Replace(conf("w3"), "1616", "99999", 1), fault.ValidationFailed},
+		{"nothing", "", errcode.InvalidConfig},
+		{"a tag left open", "<ossec_config><bb></ossec_config>", errcode.InvalidXML},
+		{"no element", "a < b & c", errcode.InvalidXML},
+		{"tag over several lines", "<ossec_config>\n<aa\n x=\"1\">\n</aa></ossec_config>", errcode.InvalidXML},
+		{"a command to be run", add("<localfile><command>rm x</command></localfile>"), errcode.RemoteCommand},
+		{"a command of a module", add(`<wodle name="command"><command>rm x</command></wodle>`), errcode.RemoteCommand},
+		{"limits of events", add("<global><limits><eps><maximum>1</maximum></eps></limits></global>"), errcode.ProtectedSection},
+		{"higher versions", add("<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>"), errcode.HigherVersions},
+		{"invalid cluster section", strings.Replace(conf("w3"), "1616", "99999", 1), errcode.ValidationFailed},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -128,11 +128,11 @@ func TestUpdateConf_Refused(t *testing.T) {
 
 // An update is rolled back if validation fails or gives no usable result.
 func TestUpdateConf_RolledBack(t *testing.T) {
-	for answer, code := range map[string]fault.Code{
-		`{"error": 1, "message": "x: ERROR: (1): bad"}`: fault.ValidationFailed,
-		`{"error": 1}`: fault.BadAnswer,
-		`nonsense`:     fault.BadAnswer,
-		``:             fault.SocketIO,
+	for answer, code := range map[string]errcode.Code{
+		`{"error": 1, "message": "x: ERROR: (1): bad"}`: errcode.ValidationFailed,
+		`{"error": 1}`: errcode.BadAnswer,
+		`nonsense`:     errcode.BadAnswer,
+		``:             errcode.SocketIO,
 	} {
 		t.Run(answer, func(t *testing.T) {
 			h := newFixture(t)
@@ -168,10 +168,10 @@ func TestUpdateConf_WithoutExecutor(t *testing.T) {
 	}
 	h.write("etc/ossec.conf", strings.Replace(conf("w3"), "worker", "chief", 1))
 	got := h.failure(h.call("wazuh.manager.validation", `{}`))
-	if got.Code != fault.ValidationFailed || !strings.Contains(got.Error(), "Invalid node type chief") {
+	if got.Code != errcode.ValidationFailed || !strings.Contains(got.Error(), "Invalid node type chief") {
 		t.Errorf("validation %v", got)
 	}
-	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueMissing {
+	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != errcode.ExecQueueMissing {
 		t.Errorf("restart: %v, want 1901", got)
 	}
 }
@@ -213,7 +213,7 @@ func TestPermissions(t *testing.T) {
 			kwargs = "{}"
 		}
 		o := h.callAs(&dapi.Call{Node: "w3", Permissions: p}, f.Key(), kwargs)
-		if o.Err == nil || o.Err.Code != fault.PermissionDenied {
+		if o.Err == nil || o.Err.Code != errcode.PermissionDenied {
 			t.Errorf("%s: %s, want error 4000", f.Key(), o.JSON())
 		}
 		if f.Needs[0].Resource != nodeID {
@@ -232,7 +232,7 @@ func TestRestart_NeedsReadToo(t *testing.T) {
 		t.Fatal(err)
 	}
 	o := newFixture(t).callAs(&dapi.Call{Node: "w3", Permissions: p}, "wazuh.manager.restart", `{}`)
-	if o.Err == nil || o.Err.Code != fault.PermissionDenied {
+	if o.Err == nil || o.Err.Code != errcode.PermissionDenied {
 		t.Errorf("%s, want error 4000", o.JSON())
 	}
 }
@@ -253,7 +253,7 @@ func TestClusterDisabled(t *testing.T) {
 		t.Errorf("answer %s", got)
 	}
 	o = h.callAs(c, "wazuh.manager.update_ossec_conf", `{}`)
-	if o.Err == nil || o.Err.Code != fault.PermissionDenied || o.Err.Extra != "Resource type: *:*" {
+	if o.Err == nil || o.Err.Code != errcode.PermissionDenied || o.Err.Extra != "Resource type: *:*" {
 		t.Errorf("update: %s", o.JSON())
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/dotted"
 )
@@ -73,11 +73,11 @@ func (d Daemons) Installed(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// All returns the states of all daemons. It fails with fault.ProcessUnknown if procfs
+// All returns the states of all daemons. It fails with errcode.ProcessUnknown if procfs
 // is not available.
 func (d Daemons) All() (states []State, err error) {
 	if _, err := os.Stat(d.proc()); err != nil {
-		return nil, fault.Wrap(fault.ProcessUnknown, nil, err)
+		return nil, errcode.Wrap(errcode.ProcessUnknown, nil, err)
 	}
 	files, err := d.files()
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -84,11 +84,11 @@ func addStats(ctx context.Context, r *result.Affected, daemon statsDaemon, item 
 	if stop := cancelCause(ctx); stop != nil {
 		return stop
 	}
-	var numbered *fault.Error
+	var numbered *errcode.Error
 	if !errors.As(err, &numbered) {
 		return err
 	}
-	r.Fail(numbered, fault.TextID(daemon.name))
+	r.Fail(numbered, errcode.TextID(daemon.name))
 	return nil
 }
 
@@ -100,7 +100,7 @@ func (a *API) statsOf(ctx context.Context, daemon statsDaemon, command string, p
 	}
 	answer, err := a.ask(ctx, daemon.socket, text)
 	if errors.Is(err, errNoSocket) {
-		return nil, &fault.Error{Code: fault.SocketRefused, Class: fault.ClassInternal, Extra: a.path(daemon.socket)}
+		return nil, &errcode.Error{Code: errcode.SocketRefused, Class: errcode.ClassInternal, Extra: a.path(daemon.socket)}
 	} else if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func (a *API) statsOf(ctx context.Context, daemon statsDaemon, command string, p
 		return nil, err
 	}
 	if *v.Error != 0 {
-		return nil, &fault.Error{Code: fault.Code(*v.Error), Class: fault.ClassException, Extra: v.Message}
+		return nil, &errcode.Error{Code: errcode.Code(*v.Error), Class: errcode.ClassException, Extra: v.Message}
 	}
 	return decodeObject(v.Data)
 }
@@ -229,9 +229,9 @@ func activeAgents(r *result.Affected, s scope, named bool) (ids []agent.ID) {
 			ids = append(ids, target.id)
 		case !named:
 		case target.id == agent.Manager:
-			r.Fail(fault.New(fault.ManagerAgent, nil), fault.TextID(target.id.String()))
+			r.Fail(errcode.New(errcode.ManagerAgent, nil), errcode.TextID(target.id.String()))
 		default:
-			r.Fail(fault.New(fault.AgentInactive, nil), fault.TextID(target.id.String()))
+			r.Fail(errcode.New(errcode.AgentInactive, nil), errcode.TextID(target.id.String()))
 		}
 	}
 	return ids

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 	"testudo/internal/testkit/shortdir"
@@ -207,7 +207,7 @@ func (h *fixture) items(o result.Outcome) string {
 }
 
 // failure returns the outcome's error, or the error of its only failed item.
-func (h *fixture) failure(o result.Outcome) *fault.Error {
+func (h *fixture) failure(o result.Outcome) *errcode.Error {
 	h.t.Helper()
 	if o.Err != nil {
 		return o.Err

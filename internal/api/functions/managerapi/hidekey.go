@@ -6,7 +6,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/redact"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/textfile"
@@ -58,11 +58,11 @@ func (a *API) keyHider(text string) *strings.Replacer {
 
 // restoreSecrets puts the stored credentials back in place of *** in a configuration that a
 // user has read, edited and uploaded. If it can't restore one, it fails with
-// fault.InvalidConfig.
+// errcode.InvalidConfig.
 func (a *API) restoreSecrets(text, before []byte) ([]byte, error) {
 	restored, err := redact.Restore(string(text), string(before), a.keyHider(string(before)).Replace)
 	if err != nil {
-		return nil, fault.New(fault.InvalidConfig, err.Error())
+		return nil, errcode.New(errcode.InvalidConfig, err.Error())
 	}
 	return []byte(restored), nil
 }
@@ -79,7 +79,7 @@ func (a *API) messageHider() func(string) string {
 // hideQuoted masks any credentials that the details of a validation error quote, and
 // returns the error.
 func (a *API) hideQuoted(err error) error {
-	if e, ok := fault.As(err); ok {
+	if e, ok := errcode.As(err); ok {
 		if extra, isText := e.Extra.(string); isText {
 			e.Extra = a.messageHider()(extra)
 		}

@@ -7,13 +7,13 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestInfo_InstallationIDAndUpdates(t *testing.T) {
 	h := newFixture(t)
 	h.write("api/configuration/security/.keep", "")
-	h.build(Config{Release: release.NewCurrent(release.Newest)})
+	h.build(Config{Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 	if got := h.items(h.call("wazuh.manager.get_basic_info", `{}`)); !strings.Contains(got, `"uuid":null`) || strings.Contains(got, "compilation_date") {
 		t.Errorf("a worker: %s", got)
 	}
@@ -24,7 +24,7 @@ func TestInfo_InstallationIDAndUpdates(t *testing.T) {
 		t.Errorf("the master has the ID %q and answers %s", id, info)
 	}
 	for args, want := range map[string]string{
-		`{}`: `"uuid":"` + id + `","last_check_date":"","current_version":"v` + release.Newest.String() + `","update_check":false`,
+		`{}`: `"uuid":"` + id + `","last_check_date":"","current_version":"v` + wazuhversion.Newest.String() + `","update_check":false`,
 		`{"update_information": {"status_code": 200, "uuid": "theirs"}}`:  `{"data":{"uuid":"theirs"}}`,
 		`{"update_information": {"status_code": 500, "message": "down"}}`: `"code":2100,"extra_message":"down"`,
 	} {

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sorted"
@@ -129,7 +129,7 @@ func (a *API) logSummary(ctx context.Context, c *dapi.Call, _ noArgs) (result.Re
 }
 
 // logLines returns the last lines of Wazuh's log and of the node's own, oldest first.
-// Errors: fault.NoLogFile and the errors of queryActiveConfig.
+// Errors: errcode.NoLogFile and the errors of queryActiveConfig.
 func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	name, parse, err := a.logFile(ctx)
 	if err != nil {
@@ -138,7 +138,7 @@ func (a *API) logLines(ctx context.Context) ([]logLine, error) {
 	lines, err := a.readLog(name, nil, parse)
 	own, ownErr := a.readLog(layout.ClusterLog, isRoutine, parseOwnLine)
 	if err != nil && (ownErr != nil || !isMissing(err)) {
-		return nil, fault.Wrap(fault.NoLogFile, nil, err)
+		return nil, errcode.Wrap(errcode.NoLogFile, nil, err)
 	}
 	if len(own) > 0 {
 		lines = append(lines, own...)

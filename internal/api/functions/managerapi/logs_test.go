@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -97,9 +97,9 @@ func TestLogs_Query(t *testing.T) {
 			}
 		})
 	}
-	for kwargs, code := range map[string]fault.Code{
-		`{"select": ["nope"]}`: fault.BadSelect, `{"sort_by": ["nope"]}`: fault.BadSortField, `{"limit": 0}`: fault.LimitZero,
-		`{"limit": 100001}`: fault.LimitTooHigh, `{"q": "level"}`: fault.BadQuery,
+	for kwargs, code := range map[string]errcode.Code{
+		`{"select": ["nope"]}`: errcode.BadSelect, `{"sort_by": ["nope"]}`: errcode.BadSortField, `{"limit": 0}`: errcode.LimitZero,
+		`{"limit": 100001}`: errcode.LimitTooHigh, `{"q": "level"}`: errcode.BadQuery,
 	} {
 		h := newFixture(t)
 		h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
@@ -113,7 +113,7 @@ func TestLogs_Query(t *testing.T) {
 func TestLogs_Files(t *testing.T) {
 	h := newFixture(t)
 	h.serve(comSocket, always(`ok {"logging": {"plain": "yes"}}`))
-	if got := h.failure(h.call("wazuh.manager.ossec_log", `{}`)); got.Code != fault.NoLogFile {
+	if got := h.failure(h.call("wazuh.manager.ossec_log", `{}`)); got.Code != errcode.NoLogFile {
 		t.Errorf("no file: %v, want 1020", got)
 	}
 	h = newFixture(t)

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -35,17 +35,17 @@ func (a *API) reload(ctx context.Context, c *dapi.Call, _ noArgs) (result.Result
 	})
 }
 
-// CheckReload returns fault.ReloadFailed if this node's analysis can't reload its ruleset
+// CheckReload returns errcode.ReloadFailed if this node's analysis can't reload its ruleset
 // without a restart.
 func (a *API) CheckReload() error {
 	if slices.Contains(a.cfg.Embedded, "wazuh-analysisd") || a.cfg.Stored.Get().HasRulesetReload() {
 		return nil
 	}
-	return fault.New(fault.ReloadFailed, "wazuh-analysisd can reload only since 4.13.0; restart it instead")
+	return errcode.New(errcode.ReloadFailed, "wazuh-analysisd can reload only since 4.13.0; restart it instead")
 }
 
 // ReloadRuleset asks the analysis to reload its ruleset, waits for it, and returns the
-// warnings. The error is fault.ReloadFailed, or the cause of ctx.
+// warnings. The error is errcode.ReloadFailed, or the cause of ctx.
 func (a *API) ReloadRuleset(ctx context.Context) (warnings []string, err error) {
 	if err := a.CheckReload(); err != nil {
 		return nil, err
@@ -63,15 +63,15 @@ func (a *API) ReloadRuleset(ctx context.Context) (warnings []string, err error) 
 	case err == nil:
 	case cancelCause(ctx) != nil:
 		return nil, cancelCause(ctx)
-	case errors.Is(err, errNoSocket), fault.Has(err, fault.SocketRefused):
-		return nil, fault.Wrap(fault.ReloadFailed, "the analysis isn't running", err)
+	case errors.Is(err, errNoSocket), errcode.Has(err, errcode.SocketRefused):
+		return nil, errcode.Wrap(errcode.ReloadFailed, "the analysis isn't running", err)
 	default:
-		return nil, fault.Wrap(fault.ReloadFailed, "the analysis hasn't confirmed the reload: "+fault.From(err).Message(), err)
+		return nil, errcode.Wrap(errcode.ReloadFailed, "the analysis hasn't confirmed the reload: "+errcode.From(err).Message(), err)
 	}
 	var messages []string
 	_ = json.Unmarshal(reply.Data, &messages) // ignore the error: a daemon without this command sends an object, not a list
 	if *reply.Error != 0 {
-		return nil, fault.New(fault.ReloadFailed, cmp.Or(strings.Join(messages, ", "), reply.Message))
+		return nil, errcode.New(errcode.ReloadFailed, cmp.Or(strings.Join(messages, ", "), reply.Message))
 	}
 	return messages, nil
 }

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestReload(t *testing.T) {
@@ -15,12 +15,12 @@ func TestReload(t *testing.T) {
 	h := newFixture(t)
 	fails := func(reason string) {
 		t.Helper()
-		if err := h.failure(h.call(function, `{}`)); err.Code != fault.ReloadFailed || !strings.Contains(err.Error(), reason) {
+		if err := h.failure(h.call(function, `{}`)); err.Code != errcode.ReloadFailed || !strings.Contains(err.Error(), reason) {
 			t.Errorf("got %v, want 1914 with %q", err, reason)
 		}
 	}
 	fails("only since 4.13.0")
-	h.build(Config{Stored: release.NewCurrent(release.Newest)})
+	h.build(Config{Stored: wazuhversion.NewCurrent(wazuhversion.Newest)})
 	fails("isn't running")
 	for reply, reason := range map[string]string{
 		`{"error":1,"message":"due","data":["one","two"]}`:       "one, two",
@@ -37,7 +37,7 @@ func TestReload(t *testing.T) {
 		}
 	}
 	asked := len(h.requests(layout.AnalysisSocket))
-	if o := h.callAs(&dapi.Call{Node: "w3"}, function, `{}`); h.failure(o).Code != fault.PermissionDenied || len(h.requests(layout.AnalysisSocket)) > asked {
+	if o := h.callAs(&dapi.Call{Node: "w3"}, function, `{}`); h.failure(o).Code != errcode.PermissionDenied || len(h.requests(layout.AnalysisSocket)) > asked {
 		t.Errorf("without permission: %s", o.JSON())
 	}
 }

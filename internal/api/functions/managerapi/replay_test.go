@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/recording"
 )
@@ -205,10 +205,10 @@ func strip(v any) {
 // TestRecorded_AgentConfig replays recorded get_agent_config requests. The state of
 // each agent is inferred from the recorded error code.
 func TestRecorded_AgentConfig(t *testing.T) {
-	rows := map[fault.Code]string{
-		fault.UnknownAgent:     ``,
-		fault.ActiveOnly:       `{"id": 12, "connection_status": "never_connected"}`,
-		fault.UnknownComponent: `{"id": 5, "connection_status": "active", "version": "Wazuh v4.7.5"}`,
+	rows := map[errcode.Code]string{
+		errcode.UnknownAgent:     ``,
+		errcode.ActiveOnly:       `{"id": 12, "connection_status": "never_connected"}`,
+		errcode.UnknownComponent: `{"id": 5, "connection_status": "active", "version": "Wazuh v4.7.5"}`,
 	}
 	count := 0
 	for line := range bytes.Lines(recording.Read(t, "golden/dapi/agents-distributed.jsonl")) {

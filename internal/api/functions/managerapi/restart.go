@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/unixsock"
@@ -39,7 +39,7 @@ func (a *API) restart(ctx context.Context, c *dapi.Call, _ noArgs) (result.Resul
 
 // askRestart asks wazuh-execd to restart this node. If Testudo replaces that daemon, the node
 // restarts itself.
-// Errors: fault.ExecQueueMissing, ExecQueueRefused, SocketIO, or the context's cause if
+// Errors: errcode.ExecQueueMissing, ExecQueueRefused, SocketIO, or the context's cause if
 // it is cancelled.
 func (a *API) askRestart(ctx context.Context) error {
 	if a.cfg.Restart != nil && a.ReplacesExecutor() {
@@ -52,7 +52,7 @@ func (a *API) askRestart(ctx context.Context) error {
 	}
 	defer unlock()
 	if !a.hasExecutor() || !exists(a.path(layout.ExecSocket)) {
-		return fault.New(fault.ExecQueueMissing, nil)
+		return errcode.New(errcode.ExecQueueMissing, nil)
 	}
 	text, err := newMessage("restart-wazuh", map[string]any{"extra_args": []string{}, "alert": map[string]string{}})
 	if err != nil {
@@ -64,11 +64,11 @@ func (a *API) askRestart(ctx context.Context) error {
 	case cancelCause(ctx) != nil:
 		return cancelCause(ctx)
 	case isMissing(err):
-		return fault.Wrap(fault.ExecQueueMissing, nil, err)
+		return errcode.Wrap(errcode.ExecQueueMissing, nil, err)
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EPROTOTYPE):
-		return fault.Wrap(fault.ExecQueueRefused, nil, err)
+		return errcode.Wrap(errcode.ExecQueueRefused, nil, err)
 	default:
-		return fault.Wrap(fault.SocketIO, "writing to the queue failed", err)
+		return errcode.Wrap(errcode.SocketIO, "writing to the queue failed", err)
 	}
 }
 
@@ -76,7 +76,7 @@ func (a *API) askRestart(ctx context.Context) error {
 func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 	file, err := owned.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
 	if err != nil {
-		return nil, fault.Wrap(fault.ExecQueueRefused, nil, err)
+		return nil, errcode.Wrap(errcode.ExecQueueRefused, nil, err)
 	}
 	retry := time.NewTicker(lockRetryInterval)
 	defer retry.Stop()
@@ -85,7 +85,7 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 		case err == nil:
 			return func() { _ = file.Close() }, nil
 		case !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR):
-			return nil, errors.Join(fault.Wrap(fault.ExecQueueRefused, nil, err), file.Close())
+			return nil, errors.Join(errcode.Wrap(errcode.ExecQueueRefused, nil, err), file.Close())
 		}
 		select {
 		case <-retry.C:

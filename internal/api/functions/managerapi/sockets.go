@@ -9,7 +9,7 @@ import (
 	"path"
 	"syscall"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
 )
@@ -29,11 +29,11 @@ var errNoSocket = errors.New("no such socket")
 
 // ask sends one message to a daemon and returns the reply. Errors:
 //   - errNoSocket if the socket does not exist
-//   - fault.SocketRefused (internal) if no process listens on it
-//   - fault.SocketIO if the exchange fails midway
-//   - fault.RequestTimeout after Config.SocketTimeout, or the cause of ctx
+//   - errcode.SocketRefused (internal) if no process listens on it
+//   - errcode.SocketIO if the exchange fails midway
+//   - errcode.RequestTimeout after Config.SocketTimeout, or the cause of ctx
 func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.SocketTimeout, fault.New(fault.RequestTimeout, path.Base(socket)))
+	ctx, cancel := context.WithTimeoutCause(ctx, a.cfg.SocketTimeout, errcode.New(errcode.RequestTimeout, path.Base(socket)))
 	defer cancel()
 	limits := unixsock.Limits{Message: maxReplyBytes, Reply: maxReplyBytes, Read: a.cfg.SocketTimeout, Write: a.cfg.SocketTimeout}
 	answer, err := unixsock.Ask(ctx, a.path(socket), limits, message)
@@ -48,15 +48,15 @@ func (a *API) ask(ctx context.Context, socket string, message []byte) ([]byte, e
 	if stop := cancelCause(ctx); stop != nil {
 		return nil, stop
 	}
-	return nil, &fault.Error{Code: fault.SocketIO, Class: fault.ClassException, Extra: "the connection failed before the reply was complete", Err: err}
+	return nil, &errcode.Error{Code: errcode.SocketIO, Class: errcode.ClassException, Extra: "the connection failed before the reply was complete", Err: err}
 }
 
 func dialError(ctx context.Context, socket string, err error) error {
 	if stop := cancelCause(ctx); stop != nil {
 		return stop
 	}
-	return &fault.Error{
-		Code: fault.SocketRefused, Class: fault.ClassInternal,
+	return &errcode.Error{
+		Code: errcode.SocketRefused, Class: errcode.ClassInternal,
 		Extra: "Socket '" + path.Base(socket) + "' cannot receive connections", Err: err,
 	}
 }
@@ -85,7 +85,7 @@ type daemonReply struct {
 }
 
 // errBadReply means that a daemon's reply is malformed.
-var errBadReply = fault.New(fault.ComponentFailed, "Data could not be received")
+var errBadReply = errcode.New(errcode.ComponentFailed, "Data could not be received")
 
 func parseJSONReply(data []byte) (daemonReply, error) {
 	var answer daemonReply

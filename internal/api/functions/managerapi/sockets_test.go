@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -21,8 +21,8 @@ func TestActiveConf(t *testing.T) {
 	const mail, analysis, auth = socketDir + "mail", layout.AnalysisSocket, socketDir + "auth"
 	tests := []struct {
 		name, component, socket, answer, want string
-		code                                  fault.Code
-		class                                 fault.Class
+		code                                  errcode.Code
+		class                                 errcode.Class
 	}{
 		{"text", "mail", mail, `ok {"email":{"a":1}}`, `[{"email":{"a":1}}]`, 0, ""},
 		{"JSON", "analysis", analysis, `{"error":0,"data":{"global":{"x":1}}}`, `[{"global":{"x":1}}]`, 0, ""},
@@ -30,17 +30,17 @@ func TestActiveConf(t *testing.T) {
 		{"manager's agent component", "agent", analysis, `{"error":0,"data":{"q":1}}`, `[{"q":1}]`, 0, ""},
 		{"enrolment password", "auth", auth, `ok {"auth":{"use_password":"yes"}}`, `[{"auth":{"use_password":"yes"},"authd.pass":"secret"}]`, 0, ""},
 		{"no password", "auth", auth, `ok {"auth":{"use_password":"no"}}`, `[{"auth":{"use_password":"no"}}]`, 0, ""},
-		{"unknown", "mail", mail, `err Could not get requested section`, "", fault.ConfigUnknown, fault.ClassBadRequest},
-		{"unknown in JSON", "analysis", analysis, `{"error":2,"data":"bad section"}`, "", fault.ConfigUnknown, fault.ClassBadRequest},
-		{"unreachable", "auth", auth, `err Cannot send request`, "", fault.ComponentSilent, fault.ClassBadRequest},
-		{"one word", "mail", mail, `okwithoutspace`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"no object", "mail", mail, `ok [1]`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"no JSON", "analysis", analysis, `nope`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"no error", "analysis", analysis, `{"data":{}}`, "", fault.ComponentFailed, fault.ClassInternal},
-		{"connection closed", "mail", mail, ``, "", fault.SocketIO, fault.ClassException},
-		{"not there", "syscheck", "", ``, "", fault.SocketRefused, fault.ClassBadRequest},
-		{"no component", "zzz", "", ``, "", fault.UnknownComponent, fault.ClassBadRequest},
-		{"none named", "", "", ``, "", fault.ComponentMissing, fault.ClassBadRequest},
+		{"unknown", "mail", mail, `err Could not get requested section`, "", errcode.ConfigUnknown, errcode.ClassBadRequest},
+		{"unknown in JSON", "analysis", analysis, `{"error":2,"data":"bad section"}`, "", errcode.ConfigUnknown, errcode.ClassBadRequest},
+		{"unreachable", "auth", auth, `err Cannot send request`, "", errcode.ComponentSilent, errcode.ClassBadRequest},
+		{"one word", "mail", mail, `okwithoutspace`, "", errcode.ComponentFailed, errcode.ClassInternal},
+		{"no object", "mail", mail, `ok [1]`, "", errcode.ComponentFailed, errcode.ClassInternal},
+		{"no JSON", "analysis", analysis, `nope`, "", errcode.ComponentFailed, errcode.ClassInternal},
+		{"no error", "analysis", analysis, `{"data":{}}`, "", errcode.ComponentFailed, errcode.ClassInternal},
+		{"connection closed", "mail", mail, ``, "", errcode.SocketIO, errcode.ClassException},
+		{"not there", "syscheck", "", ``, "", errcode.SocketRefused, errcode.ClassBadRequest},
+		{"no component", "zzz", "", ``, "", errcode.UnknownComponent, errcode.ClassBadRequest},
+		{"none named", "", "", ``, "", errcode.ComponentMissing, errcode.ClassBadRequest},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestActiveConf_Names(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := h.failure(h.call("wazuh.manager.get_config", string(kwargs))); got.Code != fault.ConfigUnknown {
+		if got := h.failure(h.call("wazuh.manager.get_config", string(kwargs))); got.Code != errcode.ConfigUnknown {
 			t.Errorf("%q: error %v, want 1116", name, got)
 		}
 	}
@@ -86,22 +86,22 @@ func TestActiveConf_Names(t *testing.T) {
 func TestAsk_UnresponsiveDaemon(t *testing.T) {
 	h := newFixture(t)
 	h.staleSocket(comSocket)
-	if got := h.failure(h.call("wazuh.manager.validation", `{}`)); got.Code != fault.SocketMissing || !strings.Contains(got.Error(), "'com' cannot receive connections") {
+	if got := h.failure(h.call("wazuh.manager.validation", `{}`)); got.Code != errcode.SocketMissing || !strings.Contains(got.Error(), "'com' cannot receive connections") {
 		t.Errorf("validation: %v", got)
 	}
-	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "com", "config": "logging"}`)); got.Code != fault.SocketRefused || got.Class != fault.ClassInternal {
+	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "com", "config": "logging"}`)); got.Code != errcode.SocketRefused || got.Class != errcode.ClassInternal {
 		t.Errorf("get_config: %v", got)
 	}
 	h.build(Config{SocketTimeout: 50 * time.Millisecond})
 	until := make(chan struct{})
 	h.serve(layout.ListenerSocket, func(string) string { <-until; return "ok" })
 	defer close(until)
-	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "request", "config": "remote"}`)); got.Code != fault.RequestTimeout {
+	if got := h.failure(h.call("wazuh.manager.get_config", `{"component": "request", "config": "remote"}`)); got.Code != errcode.RequestTimeout {
 		t.Errorf("a silent daemon: %v, want 3020", got)
 	}
 	h.build(Config{})
 	ctx, cancel := context.WithCancelCause(context.Background())
-	cancel(fault.New(fault.APITimeout, nil))
+	cancel(errcode.New(errcode.APITimeout, nil))
 	o := h.run(ctx, &dapi.Call{Node: "w3", Permissions: rbac.All()}, "wazuh.manager.validation", `{}`)
 	if o.Err == nil {
 		t.Errorf("expired request: %s", o.JSON())
@@ -143,7 +143,7 @@ func TestRestart(t *testing.T) {
 	if err := queue.Close(); err != nil { // closing the socket leaves its file behind, with no listener
 		t.Fatal(err)
 	}
-	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != fault.ExecQueueRefused {
+	if got := h.failure(h.call("wazuh.manager.restart", `{}`)); got.Code != errcode.ExecQueueRefused {
 		t.Errorf("no listener: %v, want 1902", got)
 	}
 }
@@ -157,10 +157,10 @@ func TestRestart_Locked(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeoutCause(context.Background(), 3*lockRetryInterval, fault.New(fault.APITimeout, nil))
+	ctx, cancel := context.WithTimeoutCause(context.Background(), 3*lockRetryInterval, errcode.New(errcode.APITimeout, nil))
 	defer cancel()
 	c := &dapi.Call{Node: "w3", Permissions: rbac.All()}
-	if got := h.failure(h.run(ctx, c, "wazuh.manager.restart", `{}`)); got.Code != fault.APITimeout {
+	if got := h.failure(h.run(ctx, c, "wazuh.manager.restart", `{}`)); got.Code != errcode.APITimeout {
 		t.Errorf("error %v, want 3021", got)
 	}
 	unlock()
@@ -213,7 +213,7 @@ func TestDaemons(t *testing.T) {
 	if err != nil || !slices.Contains(all, State{"wazuh-db", Running}) || !slices.Contains(all, State{"wazuh-analysisd", Starting}) {
 		t.Errorf("embedded daemons: %v, %v", all, err)
 	}
-	if _, err := (Daemons{Dir: t.TempDir(), Proc: "/nowhere"}).All(); !fault.Has(err, fault.ProcessUnknown) {
+	if _, err := (Daemons{Dir: t.TempDir(), Proc: "/nowhere"}).All(); !errcode.Has(err, errcode.ProcessUnknown) {
 		t.Errorf("without /proc: %v, want 1913", err)
 	}
 	if states, err := (Daemons{Dir: t.TempDir()}).All(); err != nil || len(states) != len(daemonNames) {

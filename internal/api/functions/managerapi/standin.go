@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
@@ -49,8 +49,8 @@ func (a *API) AnswerAsExecutor(ctx context.Context, _ *unixsock.Conn, request []
 			return []byte(`{"error":0,"message":"ok"}`)
 		}
 		finding := err.Error()
-		if fault.Has(err, fault.ValidationFailed) { // strip the error number: the API adds it again
-			finding = fmt.Sprint(fault.From(err).Extra)
+		if errcode.Has(err, errcode.ValidationFailed) { // strip the error number: the API adds it again
+			finding = fmt.Sprint(errcode.From(err).Extra)
 		}
 		return append(jsontext.AppendASCII([]byte(`{"error":1,"message":`), "ERROR: "+finding), '}')
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -30,7 +30,7 @@ func TestAsExecutor(t *testing.T) {
 	}
 	h.write("etc/ossec.conf", "<ossec_config>")
 	got, want := parseValidation(ask("check-manager-configuration")), h.api.validate(t.Context())
-	if !fault.Has(got, fault.ValidationFailed) || got.Error() != want.Error() {
+	if !errcode.Has(got, errcode.ValidationFailed) || got.Error() != want.Error() {
 		t.Errorf("the socket says %v, the function %v", got, want)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -66,11 +66,11 @@ func (a *API) totals(_ context.Context, c *dapi.Call, args totalsArgs) (result.R
 	return a.runIfPermitted(c, "read", r, func() error {
 		data, err := readFile(a.path(name), maxTotalsBytes)
 		if err != nil {
-			return fault.Wrap(fault.StatsAbsent, a.path(name), err)
+			return errcode.Wrap(errcode.StatsAbsent, a.path(name), err)
 		}
 		hours, err := readTotals(data)
 		if err != nil {
-			return fault.Wrap(fault.StatsDamaged, nil, err)
+			return errcode.Wrap(errcode.StatsDamaged, nil, err)
 		}
 		for _, hour := range hours {
 			if err := r.Add(hour); err != nil {
@@ -192,7 +192,7 @@ func (a *API) readCount(name string) (int64, error) {
 		n, err = strconv.ParseInt(string(bytes.TrimSpace(data)), 10, 64)
 	}
 	if err != nil {
-		return 0, fault.Wrap(fault.StatsDamaged, nil, err)
+		return 0, errcode.Wrap(errcode.StatsDamaged, nil, err)
 	}
 	return n, nil
 }
@@ -215,18 +215,18 @@ func (a *API) daemonState(_ context.Context, c *dapi.Call, args stateArgs) (resu
 				return a.addState(r, args.File, layout.RunDir+"/"+name)
 			}
 		}
-		return fault.New(fault.StatsAbsent, args.File)
+		return errcode.New(errcode.StatsAbsent, args.File)
 	})
 }
 
 func (a *API) addState(r *result.Affected, asked, name string) error {
 	data, err := readFile(a.path(name), maxStateBytes)
 	if err != nil {
-		return fault.Wrap(fault.StatsAbsent, asked, err)
+		return errcode.Wrap(errcode.StatsAbsent, asked, err)
 	}
 	item, err := readState(data)
 	if err != nil {
-		return &fault.Error{Code: fault.InvalidFileType, Class: fault.ClassInternal, Extra: "a value is not a number", Err: err}
+		return &errcode.Error{Code: errcode.InvalidFileType, Class: errcode.ClassInternal, Extra: "a value is not a number", Err: err}
 	}
 	return r.Add(item)
 }

@@ -7,22 +7,22 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
 func TestTotals(t *testing.T) {
 	tests := []struct {
 		name, file, want string
-		code             fault.Code
+		code             errcode.Code
 	}{
 		{"an hour", "0-5501-3-2\n0--3--10--0--0\n", `[{"hour":0,"alerts":[{"sigid":5501,"level":3,"times":2}],"totalAlerts":3,"events":10,"syscheck":0,"firewall":0}]`, 0},
 		{"empty", "", `[]`, 0},
 		{"not closed", "0-1-2-3\n", `[]`, 0},
 		{"other lines", "x\n0-1-2\n0-1-2-3-4\n\n0--1--2--3--4", `[{"hour":0,"alerts":[],"totalAlerts":1,"events":2,"syscheck":3,"firewall":4}]`, 0},
 		{"blanks", " 0 - 1 - 2 - 3 \n0--1--2--3--4\n", `[{"hour":0,"alerts":[{"sigid":1,"level":2,"times":3}],"totalAlerts":1,"events":2,"syscheck":3,"firewall":4}]`, 0},
-		{"too few numbers", "0--1--2--3\n", "", fault.StatsDamaged},
-		{"no numbers", "0-a-1-1\n", "", fault.StatsDamaged},
+		{"too few numbers", "0--1--2--3\n", "", errcode.StatsDamaged},
+		{"no numbers", "0-a-1-1\n", "", errcode.StatsDamaged},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -41,9 +41,9 @@ func TestTotals(t *testing.T) {
 		})
 	}
 	h := newFixture(t)
-	for kwargs, code := range map[string]fault.Code{
-		`{}`: fault.Unspecified, `{"date": null}`: fault.Unspecified, `{"date": "2026-11-02"}`: fault.Unspecified,
-		`{"date": {"__wazuh_datetime__": "2026-11-03"}}`: fault.StatsAbsent,
+	for kwargs, code := range map[string]errcode.Code{
+		`{}`: errcode.Unspecified, `{"date": null}`: errcode.Unspecified, `{"date": "2026-11-02"}`: errcode.Unspecified,
+		`{"date": {"__wazuh_datetime__": "2026-11-03"}}`: errcode.StatsAbsent,
 	} {
 		if got := h.failure(h.call("wazuh.stats.totals", kwargs)); got.Code != code {
 			t.Errorf("%s: error %v, want %d", kwargs, got, code)
@@ -57,7 +57,7 @@ func TestAverages_Damaged(t *testing.T) {
 		h.write("stats/hourly-average/3", text)
 		h.write("stats/weekly-average/6/24", text)
 		for _, name := range []string{"hourly", "weekly"} {
-			if got := h.failure(h.call("wazuh.stats."+name, `{}`)); got.Code != fault.StatsDamaged {
+			if got := h.failure(h.call("wazuh.stats."+name, `{}`)); got.Code != errcode.StatsDamaged {
 				t.Errorf("%s of %.20q: error %v, want 1309", name, text, got)
 			}
 		}
@@ -67,14 +67,14 @@ func TestAverages_Damaged(t *testing.T) {
 func TestDaemonState(t *testing.T) {
 	tests := []struct {
 		name, file, want string
-		code             fault.Code
+		code             errcode.Code
 	}{
 		{"numbers", "# c\n\na='1'\nb=\"2.5\"\n#c='x'\nd='1e3'\njunk\n", `[{"a": 1.0, "b": 2.5, "d": 1000.0}]`, 0},
 		{"none", "", `[{}]`, 0},
-		{"a word", "a='x'\n", "", fault.InvalidFileType},
-		{"nothing", "a=''\n", "", fault.InvalidFileType},
-		{"without quotes", "a=1\n", "", fault.InvalidFileType},
-		{"no number at all", "a='NaN'\n", "", fault.InvalidFileType},
+		{"a word", "a='x'\n", "", errcode.InvalidFileType},
+		{"nothing", "a=''\n", "", errcode.InvalidFileType},
+		{"without quotes", "a=1\n", "", errcode.InvalidFileType},
+		{"no number at all", "a='NaN'\n", "", errcode.InvalidFileType},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -104,7 +104,7 @@ func TestDaemonState_OtherFiles(t *testing.T) {
 		h.dir + "/var/run/../run/../../etc/ossec.conf", "", "/var/run/wazuh-remoted.state/../x",
 	} {
 		o := h.call("wazuh.stats.deprecated_get_daemons_stats", fmt.Sprintf(`{"filename": %q}`, name))
-		if got := h.failure(o); got.Code != fault.StatsAbsent {
+		if got := h.failure(o); got.Code != errcode.StatsAbsent {
 			t.Errorf("%s: error %v, want 1308", name, got)
 		}
 	}
@@ -113,7 +113,7 @@ func TestDaemonState_OtherFiles(t *testing.T) {
 func TestDaemonStats(t *testing.T) {
 	tests := []struct {
 		answer, want string
-		code         fault.Code
+		code         errcode.Code
 	}{
 		{`{"error":0,"data":{}}`, `[{}]`, 0},
 		{`{"error":0,"data":{"name":"x","uptime":"z"}}`, `[{"name":"x","uptime":"z"}]`, 0},
@@ -121,10 +121,10 @@ func TestDaemonStats(t *testing.T) {
 			`[{"timestamp":{"__wazuh_datetime__":"1970-01-01T00:00:01.500000+00:00"},"uptime":{"__wazuh_datetime__":"1969-12-31T23:59:59+00:00"}}]`, 0},
 		{`{"error":0,"data":{"timestamp":1e300,"uptime":null}}`, `[{"timestamp":1e300,"uptime":null}]`, 0},
 		{`{"error":2,"message":"abc"}`, "", 2},
-		{`{"error":0}`, "", fault.ComponentFailed},
-		{`{"error":0,"data":[1]}`, "", fault.ComponentFailed},
-		{`nope`, "", fault.ComponentFailed},
-		{``, "", fault.SocketIO},
+		{`{"error":0}`, "", errcode.ComponentFailed},
+		{`{"error":0,"data":[1]}`, "", errcode.ComponentFailed},
+		{`nope`, "", errcode.ComponentFailed},
+		{``, "", errcode.SocketIO},
 	}
 	for _, test := range tests {
 		t.Run(test.answer, func(t *testing.T) {
@@ -144,7 +144,7 @@ func TestDaemonStats(t *testing.T) {
 	}
 	h := newFixture(t)
 	for _, list := range []string{`["nope"]`, `[` + strings.Repeat(`"wazuh-db",`, maxDaemonsPerRequest) + `"wazuh-db"]`} {
-		if o := h.call("wazuh.stats.get_daemons_stats", `{"daemons_list": `+list+`}`); o.Err == nil || o.Err.Code != fault.Unspecified {
+		if o := h.call("wazuh.stats.get_daemons_stats", `{"daemons_list": `+list+`}`); o.Err == nil || o.Err.Code != errcode.Unspecified {
 			t.Errorf("%.30s: %s, want 1000", list, o.JSON())
 		}
 	}
@@ -183,7 +183,7 @@ func TestParseValidation(t *testing.T) {
 	} {
 		got := ""
 		if err := parseValidation([]byte(answer)); err != nil {
-			f := fault.From(err)
+			f := errcode.From(err)
 			got = fmt.Sprintf("%d %v", f.Code, f.Extra)
 		}
 		if got != want {

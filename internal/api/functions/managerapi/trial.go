@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -25,12 +25,12 @@ const trialFile = "etc/.testudo-ossec.conf"
 
 // tryConf replaces ossec.conf with the new text and asks wazuh-execd to validate it. If
 // validation fails, it restores the previous content. If the process dies in between or
-// the rollback fails, EndTrial restores the file later. Errors: fault.BackupFailed,
+// the rollback fails, EndTrial restores the file later. Errors: errcode.BackupFailed,
 // ConfigWrite and the errors of askExecutor.
 func (a *API) tryConf(ctx context.Context, text, before []byte) error {
 	private := atomicfile.Options{Mode: 0o600, Sync: true}
 	if err := atomicfile.Write(a.cfg.Home, trialFile, encodeTrial(text, before), private); err != nil {
-		return fault.Wrap(fault.BackupFailed, atomicfile.Advice(err, nil), err)
+		return errcode.Wrap(errcode.BackupFailed, atomicfile.Advice(err, nil), err)
 	}
 	err := a.writeConf(text)
 	if err == nil {
@@ -105,14 +105,14 @@ func removeTrialFile(home confine.Dir) error {
 	if err := home.Remove(trialFile); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
-		return fault.Wrap(fault.ConfigWrite, nil, err)
+		return errcode.Wrap(errcode.ConfigWrite, nil, err)
 	}
 	dir, err := home.Open(path.Dir(trialFile))
 	if err != nil {
-		return fault.Wrap(fault.ConfigWrite, nil, err)
+		return errcode.Wrap(errcode.ConfigWrite, nil, err)
 	}
 	if err := errors.Join(dir.Sync(), dir.Close()); err != nil {
-		return fault.Wrap(fault.ConfigWrite, nil, err)
+		return errcode.Wrap(errcode.ConfigWrite, nil, err)
 	}
 	return nil
 }

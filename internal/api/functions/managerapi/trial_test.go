@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // If the process dies while wazuh-execd validates a new configuration, the next start
@@ -98,8 +98,8 @@ func TestUpdateConf_BackupFails(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(h.dir, trialFile), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if got := h.failure(h.update(conf("w3") + "<!-- new -->")); got.Code != fault.BackupFailed {
-		t.Errorf("error %v, want %d", got, fault.BackupFailed)
+	if got := h.failure(h.update(conf("w3") + "<!-- new -->")); got.Code != errcode.BackupFailed {
+		t.Errorf("error %v, want %d", got, errcode.BackupFailed)
 	}
 	if h.read("etc/ossec.conf") != conf("w3") || len(h.requests(comSocket)) > 0 {
 		t.Errorf("configuration %q, asked %q", h.read("etc/ossec.conf"), h.requests(comSocket))

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/atomicfile"
 )
@@ -38,31 +38,31 @@ func (a *API) updateConf(ctx context.Context, c *dapi.Call, args updateArgs) (re
 
 // replaceConf validates text and stores it as ossec.conf. The previous file stays in
 // effect if text is invalid or cannot be validated. Errors caused by the request:
-// fault.InvalidConfig, InvalidXML, BackupFailed, ConfigWrite, ValidationFailed and the
+// errcode.InvalidConfig, InvalidXML, BackupFailed, ConfigWrite, ValidationFailed and the
 // errors of checkUpload.
 func (a *API) replaceConf(ctx context.Context, text []byte) error {
 	if len(text) == 0 || len(text) > maxConfBytes {
-		return fault.New(fault.InvalidConfig, nil)
+		return errcode.New(errcode.InvalidConfig, nil)
 	}
 	if _, err := EndTrial(a.cfg.Dir); err != nil { // retry the rollback of an earlier update, in case it failed
-		return fault.Wrap(fault.BackupFailed, nil, err)
+		return errcode.Wrap(errcode.BackupFailed, nil, err)
 	}
 	before, err := readFile(a.path(config.ConfPath), maxConfBytes)
 	if err != nil {
-		return fault.Wrap(fault.BackupFailed, nil, err)
+		return errcode.Wrap(errcode.BackupFailed, nil, err)
 	}
 	if text, err = a.restoreSecrets(text, before); err != nil {
 		return err
 	}
 	roots, err := ossecxml.Parse(bytes.NewReader(text), ossecxml.Limits{Bytes: maxConfBytes})
 	if errors.Is(err, ossecxml.ErrLimit) {
-		return fault.Wrap(fault.InvalidXML, err.Error(), err)
+		return errcode.Wrap(errcode.InvalidXML, err.Error(), err)
 	}
 	if err != nil {
-		return fault.Wrap(fault.InvalidXML, nil, err) // like Wazuh, don't include the parser's message in the reply
+		return errcode.Wrap(errcode.InvalidXML, nil, err) // like Wazuh, don't include the parser's message in the reply
 	}
 	if len(roots) == 0 {
-		return fault.New(fault.InvalidXML, "no element")
+		return errcode.New(errcode.InvalidXML, "no element")
 	}
 	if err := a.checkUpload(ctx, before, text, roots); err != nil {
 		return err
@@ -76,7 +76,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 		case !a.hasExecutor():
 			return a.writeConf(text)
 		case !exists(a.path(comSocket)):
-			return fault.New(fault.ExecQueueMissing, nil)
+			return errcode.New(errcode.ExecQueueMissing, nil)
 		}
 		return a.tryConf(ctx, text, before)
 	}
@@ -88,7 +88,7 @@ func (a *API) replaceConf(ctx context.Context, text []byte) error {
 
 func (a *API) writeConf(text []byte) error {
 	if err := atomicfile.Write(a.cfg.Home, config.ConfPath, text, atomicfile.Options{Sync: true}); err != nil {
-		return fault.Wrap(fault.ConfigWrite, atomicfile.Advice(err, nil), err)
+		return errcode.Wrap(errcode.ConfigWrite, atomicfile.Advice(err, nil), err)
 	}
 	return nil
 }

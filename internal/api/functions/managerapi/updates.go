@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 type updatesArgs struct {
@@ -22,7 +22,7 @@ func (a *API) updateInformation(_ context.Context, c *dapi.Call, args updatesArg
 		if string(args.Found.Get("status_code")) != "200" {
 			var reason string
 			_ = json.Unmarshal(args.Found.Get("message"), &reason) // the reason is optional
-			return nil, fault.New(fault.UpdateService, reason)
+			return nil, errcode.New(errcode.UpdateService, reason)
 		}
 		data := slices.DeleteFunc(args.Found, func(m result.Member) bool { return m.Name == "status_code" || m.Name == "message" })
 		return result.Data(data)

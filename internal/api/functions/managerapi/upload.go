@@ -17,14 +17,14 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/api/functions/ossecjson"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // checkUpload checks a new ossec.conf against the upload restrictions in api.yaml
 // (docs/reference/api.md#settings). It takes the texts of the current and the new file, and the
-// elements of the new one. Errors: fault.InvalidXML, InvalidConfig, RemoteCommand,
+// elements of the new one. Errors: errcode.InvalidXML, InvalidConfig, RemoteCommand,
 // ProtectedSection, HigherVersions, PublicVirusTotal, VirusTotalCheck.
 func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*ossecxml.Element) error {
 	conf, err := a.apiSettings()
@@ -34,12 +34,12 @@ func (a *API) checkUpload(ctx context.Context, before, text []byte, roots []*oss
 	rules := &conf.Upload
 	old, oldErr := ossecxml.Parse(bytes.NewReader(before), ossecxml.Limits{Bytes: maxConfBytes})
 	if oldErr != nil && (!rules.Indexer.Allow || !rules.Limits.EPS.Allow) {
-		return fault.Wrap(fault.ProtectedSection, "the stored file can't be parsed for comparison; repair it on the node", oldErr)
+		return errcode.Wrap(errcode.ProtectedSection, "the stored file can't be parsed for comparison; repair it on the node", oldErr)
 	}
 	if err := checkSentFiles(old, roots); err != nil {
 		return err
 	}
-	if _, installed := release.Installed(a.cfg.Dir); installed && rules.IsRestricted() {
+	if _, installed := wazuhversion.Installed(a.cfg.Dir); installed && rules.IsRestricted() {
 		if err := a.checkForDaemons(rules, before, text); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func checkSentFiles(old, roots []*ossecxml.Element) error {
 	for _, section := range elementsAt("integration")(effective(roots)) {
 		at := slices.IndexFunc(section.Children, func(e *ossecxml.Element) bool { return strings.HasSuffix(e.Name, "_file") && e.Name != "ca_file" })
 		if at >= 0 && !inForce[essence(section)] {
-			return fault.New(fault.InvalidConfig, fmt.Sprintf("line %d: an upload can't add or redirect an integration with <%.64s>, "+
+			return errcode.New(errcode.InvalidConfig, fmt.Sprintf("line %d: an upload can't add or redirect an integration with <%.64s>, "+
 				"because it sends a file of the node; edit %s on the node", section.Children[at].Line, section.Children[at].Name, config.ConfPath))
 		}
 	}
@@ -88,7 +88,7 @@ func (a *API) checkForDaemons(rules *config.APIConfUpload, before, text []byte) 
 	old, oldProblem := rulexml.ParseStrict(before)
 	roots, problem := rulexml.ParseStrict(text)
 	if problem != nil || oldProblem != nil || ossecxml.CheckUnambiguous(bytes.NewReader(before), limits) == nil {
-		return fault.New(fault.InvalidXML, "upload_configuration can't be checked, because Wazuh's daemons would read this differently: "+ambiguity.Error())
+		return errcode.New(errcode.InvalidXML, "upload_configuration can't be checked, because Wazuh's daemons would read this differently: "+ambiguity.Error())
 	}
 	return a.checkChanges(rules, ossecjson.FromDaemon(old), ossecjson.FromDaemon(roots))
 }
@@ -107,20 +107,20 @@ func (a *API) checkChanges(rules *config.APIConfUpload, old, roots []*ossecxml.E
 		}
 		was, is := commands(old), commands(effective(roots))
 		if hasMore(is, was) || strict && hasMore(was, is) {
-			return fault.New(fault.RemoteCommand, detailIf(strict, kind))
+			return errcode.New(errcode.RemoteCommand, detailIf(strict, kind))
 		}
 	}
 	for _, name := range []string{"auth", "remote"} {
 		path := []string{name, "agents", "allow_higher_versions"}
 		if !rules.Agents.HigherVersions.Allow && differs(path...) && (strict || slices.ContainsFunc(elementsAt(path...)(roots), isYes)) {
-			return fault.New(fault.HigherVersions, detailIf(strict, name+" > allow_higher_versions"))
+			return errcode.New(errcode.HigherVersions, detailIf(strict, name+" > allow_higher_versions"))
 		}
 	}
 	switch {
 	case !rules.Indexer.Allow && differs("indexer"):
-		return fault.New(fault.ProtectedSection, "indexer")
+		return errcode.New(errcode.ProtectedSection, "indexer")
 	case !rules.Limits.EPS.Allow && differs("global", "limits", "eps"):
-		return fault.New(fault.ProtectedSection, "global > limits > eps")
+		return errcode.New(errcode.ProtectedSection, "global > limits > eps")
 	}
 	return nil
 }
@@ -218,10 +218,10 @@ func (a *API) checkVirusTotal(ctx context.Context, keys []string, public int) er
 			err = withURL.Err // strip the URL from the error, because it contains the key
 		}
 		if err != nil {
-			return fault.New(fault.VirusTotalCheck, err.Error())
+			return errcode.New(errcode.VirusTotalCheck, err.Error())
 		}
 		if quota == public {
-			return fault.New(fault.PublicVirusTotal, "integrations > virustotal")
+			return errcode.New(errcode.PublicVirusTotal, "integrations > virustotal")
 		}
 	}
 	return nil

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestUpdateConf_LaterRestrictions(t *testing.T) {
@@ -32,32 +32,32 @@ func TestUpdateConf_LaterRestrictions(t *testing.T) {
 		return command + indexer + "<integration><name>virustotal</name><api_key>" + key + "</api_key></integration>"
 	}
 	for _, test := range []struct {
-		of       release.Release
+		of       wazuhversion.Release
 		sections string
-		want     fault.Code
+		want     errcode.Code
 	}{
-		{release.Baseline, indexer + command, 0},
-		{release.Baseline, indexer, 0},
-		{release.Baseline, command + command + indexer, fault.RemoteCommand},
-		{release.Baseline, strings.Replace(command, "df", "df<!-- -->; id", 1) + indexer, fault.RemoteCommand},
-		{release.Baseline, strings.Replace(command, ">command<", ">full_command<", 1) + indexer, fault.RemoteCommand},
-		{release.Baseline, command + indexer + "<remote><agents><allow_higher_versions>yes</allow_higher_versions></agents></remote>", fault.HigherVersions},
-		{release.Newest, command + "<indexer>\n  <!-- off --><enabled>no</enabled>\n</indexer>", 0},
-		{release.Newest, strings.Replace(command, "df", "id", 1) + indexer, fault.RemoteCommand},
-		{release.Newest, command + indexer + `<wodle name="command"><command>id</command></wodle>`, fault.RemoteCommand},
-		{release.Newest, command, fault.ProtectedSection},
-		{release.Newest, command + indexer + "<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>", fault.HigherVersions},
-		{release.Newest, command + "</ossec_config><unread>" + indexer + "</unread><ossec_config>", fault.ProtectedSection},
-		{release.Baseline, indexer + "<!-- !>" + command + "<! -->", fault.InvalidXML},
-		{release.Newest, virusTotal("key-paid"), 0},
-		{release.Newest, virusTotal("key-free"), fault.PublicVirusTotal},
-		{release.Newest, strings.ReplaceAll(virusTotal("etc/lists/free"), "api_key", "api_key_file"), fault.InvalidConfig},
-		{release.Newest, virusTotal("key-unknown"), fault.VirusTotalCheck},
-		{release.Newest, virusTotal("key-hangs-up"), fault.VirusTotalCheck},
+		{wazuhversion.Baseline, indexer + command, 0},
+		{wazuhversion.Baseline, indexer, 0},
+		{wazuhversion.Baseline, command + command + indexer, errcode.RemoteCommand},
+		{wazuhversion.Baseline, strings.Replace(command, "df", "df<!-- -->; id", 1) + indexer, errcode.RemoteCommand},
+		{wazuhversion.Baseline, strings.Replace(command, ">command<", ">full_command<", 1) + indexer, errcode.RemoteCommand},
+		{wazuhversion.Baseline, command + indexer + "<remote><agents><allow_higher_versions>yes</allow_higher_versions></agents></remote>", errcode.HigherVersions},
+		{wazuhversion.Newest, command + "<indexer>\n  <!-- off --><enabled>no</enabled>\n</indexer>", 0},
+		{wazuhversion.Newest, strings.Replace(command, "df", "id", 1) + indexer, errcode.RemoteCommand},
+		{wazuhversion.Newest, command + indexer + `<wodle name="command"><command>id</command></wodle>`, errcode.RemoteCommand},
+		{wazuhversion.Newest, command, errcode.ProtectedSection},
+		{wazuhversion.Newest, command + indexer + "<auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>", errcode.HigherVersions},
+		{wazuhversion.Newest, command + "</ossec_config><unread>" + indexer + "</unread><ossec_config>", errcode.ProtectedSection},
+		{wazuhversion.Baseline, indexer + "<!-- !>" + command + "<! -->", errcode.InvalidXML},
+		{wazuhversion.Newest, virusTotal("key-paid"), 0},
+		{wazuhversion.Newest, virusTotal("key-free"), errcode.PublicVirusTotal},
+		{wazuhversion.Newest, strings.ReplaceAll(virusTotal("etc/lists/free"), "api_key", "api_key_file"), errcode.InvalidConfig},
+		{wazuhversion.Newest, virusTotal("key-unknown"), errcode.VirusTotalCheck},
+		{wazuhversion.Newest, virusTotal("key-hangs-up"), errcode.VirusTotalCheck},
 	} {
 		h := newFixture(t)
 		h.uninstallExecutor()
-		h.build(Config{Release: release.NewCurrent(test.of), VirusTotalURL: quotas.URL})
+		h.build(Config{Release: wazuhversion.NewCurrent(test.of), VirusTotalURL: quotas.URL})
 		h.write(config.ConfPath, with(command+indexer))
 		h.write("VERSION.json", `{"version": "`+test.of.String()+`"}`)
 		h.write(config.APIConfPath, `upload_configuration: {remote_commands: {localfile: {allow: no}, wodle_command: {allow: no}},
@@ -78,10 +78,10 @@ func TestUpdateConf_TakesWhatIsInForce(t *testing.T) {
 <wodle name="command"><command>id</command></wodle><indexer><enabled>no</enabled></indexer><!-- odd !><! -->
 <global><limits><eps><maximum>5</maximum></eps></limits></global><auth><agents><allow_higher_versions>yes</allow_higher_versions></agents></auth>
 <integration><name>virustotal</name><api_key>key</api_key></integration></ossec_config>`
-	for _, of := range []release.Release{release.Baseline, release.Newest} {
+	for _, of := range []wazuhversion.Release{wazuhversion.Baseline, wazuhversion.Newest} {
 		h := newFixture(t)
 		h.uninstallExecutor()
-		h.build(Config{Release: release.NewCurrent(of), VirusTotalURL: "unusable:"})
+		h.build(Config{Release: wazuhversion.NewCurrent(of), VirusTotalURL: "unusable:"})
 		h.write(config.ConfPath, stored)
 		h.write("VERSION.json", `{"version": "`+of.String()+`"}`)
 		h.write(config.APIConfPath, `upload_configuration: {remote_commands: {localfile: {allow: no}, wodle_command: {allow: no}}, limits: {eps: {allow: no}},
@@ -92,7 +92,7 @@ func TestUpdateConf_TakesWhatIsInForce(t *testing.T) {
 			}
 		}
 		hidden := strings.Replace(stored, "!><!", "!><localfile><command>id</command></localfile><!", 1)
-		if got := h.failure(h.update(hidden)); got.Code != fault.RemoteCommand {
+		if got := h.failure(h.update(hidden)); got.Code != errcode.RemoteCommand {
 			t.Errorf("%v: a command that only the daemons see: %v", of, got)
 		}
 	}
@@ -120,7 +120,7 @@ func TestUpdateConf_SendsNoFileElsewhere(t *testing.T) {
 	} {
 		h := newFixture(t)
 		h.uninstallExecutor()
-		h.build(Config{Release: release.NewCurrent(release.Newest)})
+		h.build(Config{Release: wazuhversion.NewCurrent(wazuhversion.Newest)})
 		h.write(config.ConfPath, with(url+file))
 		outcome := h.update(with(options))
 		if (h.read(config.ConfPath) == with(options)) != isAllowed || !isAllowed && !strings.Contains(h.failure(outcome).Error(), "sends a file") {
@@ -131,9 +131,9 @@ func TestUpdateConf_SendsNoFileElsewhere(t *testing.T) {
 
 func TestStatus_WithoutRemovedDaemon(t *testing.T) {
 	h := newFixture(t)
-	for _, of := range []release.Release{release.Baseline, release.Newest} {
-		h.build(Config{Release: release.NewCurrent(of)})
-		if got := h.items(h.call("wazuh.manager.get_status", `{}`)); strings.Contains(got, "wazuh-dbd") != (of == release.Baseline) {
+	for _, of := range []wazuhversion.Release{wazuhversion.Baseline, wazuhversion.Newest} {
+		h.build(Config{Release: wazuhversion.NewCurrent(of)})
+		if got := h.items(h.call("wazuh.manager.get_status", `{}`)); strings.Contains(got, "wazuh-dbd") != (of == wazuhversion.Baseline) {
 			t.Errorf("%v: %s", of, got)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -72,17 +72,17 @@ func (a *API) validate(ctx context.Context) error {
 }
 
 // askExecutor asks wazuh-execd to validate the stored configuration. It returns
-// fault.ValidationFailed if the configuration is invalid, and ExecQueueMissing,
+// errcode.ValidationFailed if the configuration is invalid, and ExecQueueMissing,
 // SocketMissing, SocketIO or BadAnswer if the request itself fails.
 func (a *API) askExecutor(ctx context.Context) error {
 	answer, err := a.ask(ctx, comSocket, []byte("check-manager-configuration"))
 	switch {
 	case errors.Is(err, errNoSocket):
-		return fault.New(fault.ExecQueueMissing, nil)
-	case fault.Has(err, fault.SocketRefused):
-		return &fault.Error{
-			Code: fault.SocketMissing, Class: fault.ClassInternal,
-			Extra: "Socket: WAZUH_PATH/" + comSocket + ". Error " + fault.From(err).Message(), Err: err,
+		return errcode.New(errcode.ExecQueueMissing, nil)
+	case errcode.Has(err, errcode.SocketRefused):
+		return &errcode.Error{
+			Code: errcode.SocketMissing, Class: errcode.ClassInternal,
+			Extra: "Socket: WAZUH_PATH/" + comSocket + ". Error " + errcode.From(err).Message(), Err: err,
 		}
 	case err != nil:
 		return err
@@ -98,15 +98,15 @@ func parseValidation(answer []byte) error {
 		Message *string         `json:"message"`
 	}
 	if err := json.Unmarshal(answer, &v); err != nil || v.Error == nil {
-		return fault.Wrap(fault.BadAnswer, "malformed reply", err)
+		return errcode.Wrap(errcode.BadAnswer, "malformed reply", err)
 	}
 	if string(v.Error) == "0" {
 		return nil
 	}
 	if v.Message == nil {
-		return fault.New(fault.BadAnswer, "the reply has no message")
+		return errcode.New(errcode.BadAnswer, "the reply has no message")
 	}
-	return fault.New(fault.ValidationFailed, strings.Join(findings(*v.Message), ", "))
+	return errcode.New(errcode.ValidationFailed, strings.Join(findings(*v.Message), ", "))
 }
 
 var findingLine = lazyregexp.New(`^.*(?:ERROR|CRITICAL): (.*)$`)
@@ -128,7 +128,7 @@ func findings(lines string) (list []string) {
 }
 
 // checkOwn checks that Testudo itself can start with the configuration. It fails with
-// fault.ValidationFailed.
+// errcode.ValidationFailed.
 func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	var problems []config.Problem
 	if a.cfg.Check != nil {
@@ -152,5 +152,5 @@ func (a *API) checkOwn(ctx context.Context, text []byte) error {
 	if more := len(list) - maxFindings; more > 0 {
 		list = append(list[:maxFindings], fmt.Sprintf("and %d more", more))
 	}
-	return fault.New(fault.ValidationFailed, strings.Join(list, ", "))
+	return errcode.New(errcode.ValidationFailed, strings.Join(list, ", "))
 }

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 const (
@@ -28,7 +28,7 @@ const (
 // Config describes the node that the functions run on.
 type Config struct {
 	Home    string
-	Release *release.Current // the version that the node presents; may be nil
+	Release *wazuhversion.Current // the version that the node presents; may be nil
 }
 
 // API implements the functions of the module wazuh.mitre.
@@ -72,7 +72,7 @@ func (a *API) list(ctx context.Context, k *kind, args *listArgs) (result.Result,
 	names := k.fieldNames()
 	for name := range args.Filters {
 		if !slices.Contains(names, name) {
-			return nil, fault.New(fault.BadQueryField, name)
+			return nil, errcode.New(errcode.BadQueryField, name)
 		}
 	}
 	r := &result.Affected{AllMsg: k.allMsg, NoneMsg: k.noneMsg}

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/sqlfile"
 )
 
@@ -28,7 +28,7 @@ func ask(t *testing.T, a *API, p rbac.Permissions, call string) (summary, messag
 	i := slices.IndexFunc(list, func(f dapi.Function) bool { return f.Name == "mitre_"+name })
 	answer, err := list[i].Run(t.Context(), &dapi.Call{Permissions: p}, json.RawMessage("{"+args+"}"))
 	if err != nil {
-		return fmt.Sprint("error ", int(fault.From(err).Code)), ""
+		return fmt.Sprint("error ", int(errcode.From(err).Code)), ""
 	}
 	r := answer.(*result.Affected)
 	message = r.AllMsg
@@ -67,8 +67,8 @@ func TestFunctions(t *testing.T) {
 	if got, _ := ask(t, a, rbac.Permissions{}, "tactics"); got != "error 4000" {
 		t.Errorf("without the permission: %s", got)
 	}
-	for presented, want := range map[release.Release]string{release.Baseline: "MITRE Metadata", release.Newest: "MITRE metadata"} {
-		if _, got := ask(t, New(Config{Home: home, Release: release.NewCurrent(presented)}), rbac.All(), "metadata"); !strings.HasPrefix(got, want) {
+	for presented, want := range map[wazuhversion.Release]string{wazuhversion.Baseline: "MITRE Metadata", wazuhversion.Newest: "MITRE metadata"} {
+		if _, got := ask(t, New(Config{Home: home, Release: wazuhversion.NewCurrent(presented)}), rbac.All(), "metadata"); !strings.HasPrefix(got, want) {
 			t.Errorf("%s has the message %q", presented, got)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -26,7 +26,7 @@ func (k *kind) read(ctx context.Context, path string) (items []result.Object, er
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case err != nil:
-		return nil, fault.Wrap(fault.DatabaseRefused, "can't read mitre.db; check its permissions, or replace it with 'testudo ruleset mitre FILE' on the master", err)
+		return nil, errcode.Wrap(errcode.DatabaseRefused, "can't read mitre.db; check its permissions, or replace it with 'testudo ruleset mitre FILE' on the master", err)
 	}
 	return items, nil
 }

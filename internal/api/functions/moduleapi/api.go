@@ -22,9 +22,9 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 )
 
@@ -40,9 +40,9 @@ type Config struct {
 	Database wdb.Querier
 	Agents   Agents
 	Scans    Scans
-	Stays    Stays            // nil if the node doesn't track the moves of agents
-	Release  *release.Current // decides the wording of answers; may be nil
-	Now      func() time.Time // defaults to time.Now
+	Stays    Stays                 // nil if the node doesn't track the moves of agents
+	Release  *wazuhversion.Current // decides the wording of answers; may be nil
+	Now      func() time.Time      // defaults to time.Now
 
 	// AnswerBytes limits the size of the items in one answer. The default is 64 MiB.
 	AnswerBytes int
@@ -123,7 +123,7 @@ func function[A arguments](a *API, module, name, verb string, run runner[A]) dap
 		}
 		// In a request for all agents, hide the failures of agents whose version is unknown
 		// or too new to be cleared.
-		s.Finish(r, fault.AgentVersion, fault.NoAgentVersion)
+		s.Finish(r, errcode.AgentVersion, errcode.NoAgentVersion)
 		return r, nil
 	})
 }
@@ -136,7 +136,7 @@ func first(s *agentapi.Selection) (agent.ID, error) {
 			return id, nil
 		}
 	}
-	return 0, fault.New(fault.UnknownAgent, nil)
+	return 0, errcode.New(errcode.UnknownAgent, nil)
 }
 
 // errNoDatabase is the cause of the error that [API.open] returns for an agent without
@@ -149,12 +149,12 @@ func (a *API) open(id agent.ID) (wdb.Actor, error) {
 	_, err := a.cfg.Home.Stat(layout.DatabaseDir + "/" + id.String() + ".db")
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return wdb.Actor{}, &fault.Error{
-			Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Err: errNoDatabase,
+		return wdb.Actor{}, &errcode.Error{
+			Code: errcode.DatabaseRead, Class: errcode.ClassBadRequest, Err: errNoDatabase,
 			Extra: "There is no database for agent " + id.String() + ". Please check if the agent has connected to the manager",
 		}
 	case err != nil:
-		return wdb.Actor{}, fault.Wrap(fault.DatabaseRead, "can't access the database of agent "+id.String(), err)
+		return wdb.Actor{}, errcode.Wrap(errcode.DatabaseRead, "can't access the database of agent "+id.String(), err)
 	}
 	return wdb.Actor{Querier: a.cfg.Database, Name: "agent " + id.String()}, nil
 }
@@ -178,10 +178,10 @@ func (a *API) info(ctx context.Context, id agent.ID) (agentInfo, error) {
 	}
 	var rows []agentInfo
 	if err := json.Unmarshal(text, &rows); err != nil {
-		return agentInfo{}, fault.Wrap(fault.DatabaseRead, "the reply is not a list of agents", err)
+		return agentInfo{}, errcode.Wrap(errcode.DatabaseRead, "the reply is not a list of agents", err)
 	}
 	if len(rows) == 0 {
-		return agentInfo{}, fault.New(fault.UnknownAgent, nil)
+		return agentInfo{}, errcode.New(errcode.UnknownAgent, nil)
 	}
 	return rows[0], nil
 }

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -47,12 +47,12 @@ func (s *Scans) state() finding.State {
 	return s.Current.State()
 }
 
-func scanningOff(state finding.State) *fault.Error {
-	return fault.New(fault.NoScanner, cmp.Or(state.WhyOff, "The node is still starting."))
+func scanningOff(state finding.State) *errcode.Error {
+	return errcode.New(errcode.NoScanner, cmp.Or(state.WhyOff, "The node is still starting."))
 }
 
 // openFindings returns a database with the findings of the selected agent, and adds their age and
-// limits to r. It fails with fault.NotScanned if they are unknown. The caller must close a memoryDB.
+// limits to r. It fails with errcode.NotScanned if they are unknown. The caller must close a memoryDB.
 func (a *API) openFindings(ctx context.Context, s *agentapi.Selection, r *result.Affected) (query.SQLQuerier, error) {
 	state := a.cfg.Scans.state()
 	if state.Matcher == nil && !a.cfg.Scans.WazuhScans() {
@@ -76,11 +76,11 @@ func (a *API) openFindings(ctx context.Context, s *agentapi.Selection, r *result
 	}
 	entry := a.cfg.Scans.Facts(ctx, id, hostfacts.Software)
 	if entry.Host == nil || entry.Gap == hostfacts.NotReported {
-		return nil, fault.New(fault.NotScanned, entry.Gap.String())
+		return nil, errcode.New(errcode.NotScanned, entry.Gap.String())
 	}
 	report := state.Matcher.Scan(entry.Host)
 	if report.NotScanned != "" {
-		return nil, fault.New(fault.NotScanned, report.NotScanned)
+		return nil, errcode.New(errcode.NotScanned, report.NotScanned)
 	}
 	if err := a.addStanding(r, id, entry, &report); err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func (a *API) openWazuhsFindings(ctx context.Context, id agent.ID) (query.SQLQue
 	case err != nil && !errors.Is(err, errNoDatabase):
 		return nil, err
 	case len(scans) == 0:
-		return nil, fault.New(fault.NotScanned, "Wazuh's scanner hasn't scanned it at this node")
+		return nil, errcode.New(errcode.NotScanned, "Wazuh's scanner hasn't scanned it at this node")
 	}
 	return db, nil
 }
@@ -116,7 +116,7 @@ func (a *API) openWazuhsFindings(ctx context.Context, id agent.ID) (query.SQLQue
 // addStanding adds the age of the feed and of the inventory to r, and the parts that the scan lacks.
 func (a *API) addStanding(r *result.Affected, id agent.ID, entry hostfacts.Entry, report *finding.Report) error {
 	if entry.Gap != hostfacts.NoGap {
-		r.Fail(fault.New(fault.DataInDoubt, entry.Gap.String()), fault.TextID(id.String()))
+		r.Fail(errcode.New(errcode.DataInDoubt, entry.Gap.String()), errcode.TextID(id.String()))
 	}
 	asOf := map[string]string{}
 	if !entry.AsOf.IsZero() {
@@ -136,7 +136,7 @@ type memoryDB struct{ *sqlitedb.Conn }
 func (db memoryDB) SQL(_ context.Context, statement string) ([]byte, error) {
 	rows, err := sqlitedb.SelectJSON(db.Conn, statement, math.MaxInt)
 	if sqlitedb.IsStatementError(err) {
-		return nil, fault.New(fault.DatabaseRefused, sqlitedb.Text(err))
+		return nil, errcode.New(errcode.DatabaseRefused, sqlitedb.Text(err))
 	}
 	return rows, err
 }

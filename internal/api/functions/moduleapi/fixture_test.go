@@ -21,7 +21,7 @@ import (
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/shortdir"
 	"testudo/internal/testkit/sqlfile"
@@ -35,13 +35,13 @@ type fixture struct {
 	dir    string
 	server *wdb.Server
 	cfg    Config
-	stored *release.Current
+	stored *wazuhversion.Current
 }
 
 // newFixture creates the node. The statements add to the data of agents 001 and 002.
 func newFixture(t testing.TB, statements ...string) *fixture {
 	t.Helper()
-	f := &fixture{TB: t, dir: shortdir.New(t), stored: new(release.Current)}
+	f := &fixture{TB: t, dir: shortdir.New(t), stored: new(wazuhversion.Current)}
 	data := sqlfile.Agent(t, append(sqlfile.Read(t, "testdata/agent.sql"), statements...)...)
 	keys := ""
 	for _, id := range []int{1, 2, 3, 5} {

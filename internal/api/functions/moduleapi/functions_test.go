@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
@@ -85,7 +85,7 @@ func TestRead(t *testing.T) {
 // Every field of the inventory names an existing column.
 func TestInventory_AllFields(t *testing.T) {
 	f := newFixture(t)
-	f.stored.Set(release.Newest)
+	f.stored.Set(wazuhversion.Newest)
 	for kind, v := range inventoryViews {
 		if v.optional {
 			_, err := f.server.Query(t.Context(), "agent 001 dbsync "+kind+` INSERTED {"checksum":"c"}`)
@@ -252,8 +252,8 @@ func BenchmarkFiles(b *testing.B) {
 
 func TestRead_MessagesFollowTheRelease(t *testing.T) {
 	f := newFixture(t)
-	for r, want := range map[release.Release]string{release.Baseline: " sca ", release.Newest: " SCA "} {
-		f.cfg.Release = release.NewCurrent(r)
+	for r, want := range map[wazuhversion.Release]string{wazuhversion.Baseline: " sca ", wazuhversion.Newest: " SCA "} {
+		f.cfg.Release = wazuhversion.NewCurrent(r)
 		if got := f.ask("sca.get_sca_list").Result.(*result.Affected).AllMsg; !strings.Contains(got, want) {
 			t.Errorf("%v: %s", r, got)
 		}

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // scanView returns a view of a table that inventory scans fill. The first field in names
@@ -97,8 +97,8 @@ func (v *view) checkTable(ctx context.Context, db query.SQLQuerier) error {
 	if err != nil || len(found) > 0 {
 		return err
 	}
-	return &fault.Error{
-		Code: fault.DatabaseRead, Class: fault.ClassInternal, Err: errNoTable,
+	return &errcode.Error{
+		Code: errcode.DatabaseRead, Class: errcode.ClassInternal, Err: errNoTable,
 		Extra: "The agent's node doesn't store this information, because it keeps the databases of a release before 4.14",
 	}
 }
@@ -187,8 +187,8 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 			return context.Cause(ctx)
 		case errors.Is(err, errNoDatabase) && !s.Named: // skip an agent that has reported nothing, unless the user named it
 		case errors.Is(err, errNoDatabase) && a.isInDoubt(ctx, id, agenttable.PartOfTable(l.view.from)): // reader names it
-		case fault.Has(err, fault.UnknownAgent), errors.Is(err, errNoTable):
-			r.Fail(fault.From(err), fault.TextID(id.String()))
+		case errcode.Has(err, errcode.UnknownAgent), errors.Is(err, errNoTable):
+			r.Fail(errcode.From(err), errcode.TextID(id.String()))
 		case err != nil:
 			return err
 		}

@@ -3,7 +3,7 @@ package moduleapi
 import (
 	"testing"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestRead_UsersGroupsExtensionsAndServices(t *testing.T) {
@@ -11,7 +11,7 @@ func TestRead_UsersGroupsExtensionsAndServices(t *testing.T) {
 	const get = `syscollector.get_item_agent "element_type": `
 	f.expect([]struct{ call, want string }{{get + `"users", "agent_list": null`, `of 0 | 2007 [001 002]`}})
 
-	f.stored.Set(release.Newest)
+	f.stored.Set(wazuhversion.Newest)
 	for _, change := range []string{
 		`users INSERTED {"scan_time":"2023/11/14 22:13:20","user_name":"adm","user_id":0,"user_shell":"/bin/sh","login_tty":"tty1","checksum":"a"}`,
 		`users INSERTED {"user_name":"nobody","user_id":65534,"checksum":"b"}`,

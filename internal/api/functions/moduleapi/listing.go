@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -100,7 +100,7 @@ func (l *listing) addTo(ctx context.Context, r *result.Affected, db query.SQLQue
 // l.maxBytes.
 func (l *listing) charge(n int) error {
 	if l.used += n; l.used > l.maxBytes {
-		return fault.New(fault.LimitTooHigh, fmt.Sprintf("the answer exceeds %d bytes; ask for fewer items, fields or agents", l.maxBytes))
+		return errcode.New(errcode.LimitTooHigh, fmt.Sprintf("the answer exceeds %d bytes; ask for fewer items, fields or agents", l.maxBytes))
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func numbers(ctx context.Context, db query.SQLQuerier, s query.Statement) (list 
 	err = query.EachRow(ctx, db, s, func(values []json.RawMessage) error {
 		n, err := strconv.ParseInt(string(values[0]), 10, 64)
 		if err != nil {
-			return fault.Wrap(fault.DatabaseRead, "the reply has no integer where one is expected", err)
+			return errcode.Wrap(errcode.DatabaseRead, "the reply has no integer where one is expected", err)
 		}
 		list = append(list, n)
 		return nil

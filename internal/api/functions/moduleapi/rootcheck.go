@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // SQL expressions for the times of the last rootcheck scan. The table of findings also
@@ -39,7 +39,7 @@ func (a *API) findings(ctx context.Context, s *agentapi.Selection, args listArgs
 	}
 	for _, status := range args.Filters["status"] {
 		if !slices.Contains([]string{"all", "outstanding", "solved"}, status) {
-			return nil, fault.New(fault.BadFindingStatus, status)
+			return nil, errcode.New(errcode.BadFindingStatus, status)
 		}
 	}
 	l, err := a.newListing(findingView, &args)

@@ -7,21 +7,21 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
-	"testudo/internal/agents/db/stay"
+	"testudo/internal/agents/db/datamove"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file adds to an answer how old its data is, and which agents it may lack
 // (docs/internals/module-functions.md#age-and-doubt).
 
-// Stays knows how current this node's data of an agent is. stay.Keeper implements it.
+// Stays knows how current this node's data of an agent is. datamove.Keeper implements it.
 type Stays interface {
 	WaitHandover(context.Context, agent.ID)
-	Standing(context.Context, agent.ID, agenttable.Parts) stay.Standing
+	Standing(context.Context, agent.ID, agenttable.Parts) datamove.Standing
 }
 
 // handoverWait limits how long one request waits for the data of agents that have just arrived.
@@ -51,7 +51,7 @@ func reader[A arguments](a *API, module, name string, parts agenttable.Parts, ru
 			return nil, err
 		}
 		if len(inDoubt) > 0 {
-			r.Fail(fault.New(fault.DataInDoubt, whyInDoubt), inDoubt...)
+			r.Fail(errcode.New(errcode.DataInDoubt, whyInDoubt), inDoubt...)
 			r.SomeMsg = cmp.Or(r.SomeMsg, someInDoubt)
 		}
 		if len(asOf) == 0 {
@@ -64,7 +64,7 @@ func reader[A arguments](a *API, module, name string, parts agenttable.Parts, ru
 }
 
 // standings returns the selected agents whose data is in doubt, and when each agent's data was current.
-func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (inDoubt []fault.ID, asOf map[string]string) {
+func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (inDoubt []errcode.ID, asOf map[string]string) {
 	if a.cfg.Stays == nil {
 		return nil, nil
 	}
@@ -75,7 +75,7 @@ func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agentt
 		a.cfg.Stays.WaitHandover(waiting, id)
 		standing := a.cfg.Stays.Standing(ctx, id, a.collected(ctx, id, parts))
 		if standing.InDoubt {
-			inDoubt = append(inDoubt, fault.TextID(id.String()))
+			inDoubt = append(inDoubt, errcode.TextID(id.String()))
 		}
 		if !standing.AsOf.IsZero() {
 			asOf[id.String()] = standing.AsOf.UTC().Format(time.RFC3339)
@@ -102,9 +102,9 @@ func (a *API) collected(ctx context.Context, id agent.ID, parts agenttable.Parts
 // unreachable returns the answer for agents whose node didn't reply.
 func unreachable(s *agentapi.Selection) *result.Affected {
 	r := new(result.Affected)
-	err := fault.New(fault.DataUnreachable, whyUnreachable)
+	err := errcode.New(errcode.DataUnreachable, whyUnreachable)
 	for _, id := range s.Enrolled(r) {
-		r.Fail(err, fault.TextID(id.String()))
+		r.Fail(err, errcode.TextID(id.String()))
 	}
 	return r
 }

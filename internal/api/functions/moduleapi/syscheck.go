@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 )
 
@@ -93,9 +93,9 @@ func (a *API) clearFiles(ctx context.Context, s *agentapi.Selection, _ agentArgs
 		case err != nil:
 			return err
 		case info.Version == "":
-			return fault.New(fault.NoAgentVersion, nil)
+			return errcode.New(errcode.NoAgentVersion, nil)
 		case synchronisesFiles(info.Version):
-			return fault.New(fault.AgentVersion, "Agent version should be < v3.12.0.")
+			return errcode.New(errcode.AgentVersion, "Agent version should be < v3.12.0.")
 		}
 		// Use integrity_clear rather than an SQL DELETE, which would need the setting
 		// agentdb.sql_writes.
@@ -133,15 +133,15 @@ func clearEach(ctx context.Context, r *result.Affected, s *agentapi.Selection, f
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		switch err := fault.From(f(id)); {
+		switch err := errcode.From(f(id)); {
 		case err == nil:
 			if err := r.Add(id.String()); err != nil {
 				return err
 			}
-		case err.Class == fault.ClassInternal: // not about this agent: the database is unreachable, for example
+		case err.Class == errcode.ClassInternal: // not about this agent: the database is unreachable, for example
 			return err
 		default:
-			r.Fail(err, fault.TextID(id.String()))
+			r.Fail(err, errcode.TextID(id.String()))
 		}
 	}
 	return nil

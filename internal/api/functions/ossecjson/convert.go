@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -26,13 +26,13 @@ const (
 
 // conversion is the state of converting one file.
 type conversion struct {
-	of   release.Release
+	of   wazuhversion.Release
 	left budget
 }
 
 // Main converts ossec.conf as the given release does. Sections keep the order of their first occurrence. It
-// returns fault.UnknownComponent if the file can't be converted.
-func Main(of release.Release, roots []*ossecxml.Element) (result.Object, error) {
+// returns errcode.UnknownComponent if the file can't be converted.
+func Main(of wazuhversion.Release, roots []*ossecxml.Element) (result.Object, error) {
 	sections, c := new(object), &conversion{of, maxParts}
 	for _, root := range roots {
 		if root.Name != mainRoot {
@@ -46,9 +46,9 @@ func Main(of release.Release, roots []*ossecxml.Element) (result.Object, error) 
 }
 
 // Agent converts agent.conf. It returns one {"filters": {...}, "config": {...}} for
-// each distinct set of attributes on <agent_config>, or fault.UnknownComponent if the
+// each distinct set of attributes on <agent_config>, or errcode.UnknownComponent if the
 // file can't be converted.
-func Agent(of release.Release, roots []*ossecxml.Element) ([]json.RawMessage, error) {
+func Agent(of wazuhversion.Release, roots []*ossecxml.Element) ([]json.RawMessage, error) {
 	type block struct{ filters, config *object }
 	var blocks []block
 	places, c := map[string]int{}, &conversion{of, maxParts}
@@ -99,14 +99,14 @@ func convert(c *conversion, sections *object, root *ossecxml.Element) error {
 		if name == module {
 			var named bool
 			if name, named = e.Attr("name"); !named {
-				return fault.New(fault.UnknownComponent, "a <wodle> has no name")
+				return errcode.New(errcode.UnknownComponent, "a <wodle> has no name")
 			}
 		}
 		if rule, known := ruleOf(c.of, name); known {
 			addSection(c, sections, name, rule, e)
 		}
 		if c.left < 0 {
-			return fault.New(fault.UnknownComponent, fmt.Sprintf("lists of more than %d parts", maxParts))
+			return errcode.New(errcode.UnknownComponent, fmt.Sprintf("lists of more than %d parts", maxParts))
 		}
 	}
 	return nil

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // TestMain_Sections compares the conversion with the observed output of a Wazuh node
@@ -81,7 +81,7 @@ func TestMain_Sections(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got, err := Main(release.Baseline, parse(t, "<ossec_config>"+test.conf+"</ossec_config>"))
+			got, err := Main(wazuhversion.Baseline, parse(t, "<ossec_config>"+test.conf+"</ossec_config>"))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -101,7 +101,7 @@ func TestMain_Roots(t *testing.T) {
 		"<OSSEC_CONFIG><global/></OSSEC_CONFIG>": `{"global":{}}`,
 		"<ossec_config><auth><aa>1</aa></auth></ossec_config><x/><ossec_config><auth><bb>1</bb></auth></ossec_config>": `{"auth":{"aa":"1","bb":"1"}}`,
 	} {
-		got, err := Main(release.Baseline, parse(t, text))
+		got, err := Main(wazuhversion.Baseline, parse(t, text))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +112,7 @@ func TestMain_Roots(t *testing.T) {
 }
 
 func TestAgent(t *testing.T) {
-	items, err := Agent(release.Baseline, parse(t, `<agent_config os="Linux" name="a"><syscheck><directories>/a</directories></syscheck></agent_config>`+
+	items, err := Agent(wazuhversion.Baseline, parse(t, `<agent_config os="Linux" name="a"><syscheck><directories>/a</directories></syscheck></agent_config>`+
 		`<agent_config><client_buffer/></agent_config><agent_config name="a" os="Linux"><syscheck><directories>/b</directories></syscheck></agent_config>`))
 	if err != nil {
 		t.Fatal(err)
@@ -135,7 +135,7 @@ func TestMain_Refused(t *testing.T) {
 	}
 	for name, conf := range tests {
 		t.Run(name, func(t *testing.T) {
-			if _, err := Main(release.Baseline, parse(t, "<ossec_config>"+conf+"</ossec_config>")); !fault.Has(err, fault.UnknownComponent) {
+			if _, err := Main(wazuhversion.Baseline, parse(t, "<ossec_config>"+conf+"</ossec_config>")); !errcode.Has(err, errcode.UnknownComponent) {
 				t.Errorf("error %v, want 1101", err)
 			}
 		})
@@ -156,10 +156,10 @@ func FuzzMain(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if o, err := Main(release.Newest, roots); err == nil && !json.Valid(o.JSON()) {
+		if o, err := Main(wazuhversion.Newest, roots); err == nil && !json.Valid(o.JSON()) {
 			t.Errorf("not JSON: %s", o.JSON())
 		}
-		items, err := Agent(release.Newest, roots)
+		items, err := Agent(wazuhversion.Newest, roots)
 		if err != nil {
 			return
 		}
@@ -199,10 +199,10 @@ func TestMain_LaterReleases(t *testing.T) {
 		plain   = `"localfile":[{"filter":{"field":"F","item":"x"},"ignore":"y"}],`
 		lists   = `"localfile":[{"filter":[{"field":"F","item":"x"}],"ignore":["y"]}],`
 	)
-	for of, want := range map[release.Release]string{
-		release.Baseline:     `{` + plain + `"vulnerability-detector":{},"database_output":{}}`,
-		{Major: 4, Minor: 8}: indexer + plain + `"vulnerability-detection":{},"database_output":{}}`,
-		release.Newest:       indexer + lists + `"anti_tampering":{"p":"yes"},"vulnerability-detection":{}}`,
+	for of, want := range map[wazuhversion.Release]string{
+		wazuhversion.Baseline: `{` + plain + `"vulnerability-detector":{},"database_output":{}}`,
+		{Major: 4, Minor: 8}:  indexer + plain + `"vulnerability-detection":{},"database_output":{}}`,
+		wazuhversion.Newest:   indexer + lists + `"anti_tampering":{"p":"yes"},"vulnerability-detection":{}}`,
 	} {
 		got, err := Main(of, parse(t, conf))
 		var compact bytes.Buffer
@@ -215,7 +215,7 @@ func TestMain_LaterReleases(t *testing.T) {
 func TestMain_ExcludedNodes(t *testing.T) {
 	for _, nodes := range []string{"a,b", "<node>a</node><node>b</node>"} {
 		text := "<ossec_config><cluster><haproxy_helper><excluded_nodes>" + nodes + "</excluded_nodes></haproxy_helper></cluster></ossec_config>"
-		sections, err := Main(release.Newest, parse(t, text))
+		sections, err := Main(wazuhversion.Newest, parse(t, text))
 		if got := strings.ReplaceAll(string(sections.JSON()), " ", ""); err != nil || !strings.Contains(got, `"excluded_nodes":["a","b"]`) {
 			t.Errorf("%s: got %s, %v", nodes, got, err)
 		}

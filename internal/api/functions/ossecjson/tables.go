@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -55,7 +55,7 @@ var sectionRules = map[string]sectionRule{
 
 // ruleOf returns the conversion rule for a section. known is false if the API of the given
 // release doesn't show the section.
-func ruleOf(of release.Release, section string) (rule sectionRule, known bool) {
+func ruleOf(of wazuhversion.Release, section string) (rule sectionRule, known bool) {
 	rule, known = sectionRules[section]
 	switch section {
 	case "vulnerability-detection", "indexer":
@@ -229,7 +229,7 @@ func (b *budget) split(text string, values int, f func(part string)) {
 }
 
 // Known reports whether the API of a release shows the named section.
-func Known(of release.Release, section string) bool {
+func Known(of wazuhversion.Release, section string) bool {
 	_, known := ruleOf(of, section)
 	return known
 }

@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 )
 
 // Config describes the node that the functions run on.
@@ -50,7 +50,7 @@ type API struct {
 // New returns an API for the node that cfg describes.
 func New(cfg Config) *API {
 	if cfg.CacheBytes <= 0 {
-		cfg.CacheBytes = garbage.Fit[int64](64 << 20)
+		cfg.CacheBytes = gctune.Fit[int64](64 << 20)
 	}
 	if cfg.FileBytes <= 0 {
 		cfg.FileBytes = 16 << 20

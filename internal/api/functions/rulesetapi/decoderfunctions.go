@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/sorted"
 )
 
@@ -66,7 +66,7 @@ func (a *API) getDecoders(ctx context.Context, c *dapi.Call, args decodersArgs) 
 	}
 	for _, name := range slices.Compact(sorted.Strings(slices.Values(args.Named))) {
 		if !found[name] {
-			r.Fail(fault.New(fault.DecoderAbsent, nil), fault.TextID(name))
+			r.Fail(errcode.New(errcode.DecoderAbsent, nil), errcode.TextID(name))
 		}
 	}
 	queryRules := decoderQueryRules

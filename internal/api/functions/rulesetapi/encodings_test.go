@@ -13,7 +13,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // cleanFiles is a ruleset in plain UTF-8. Its rule 100002 fires on the second "login
@@ -123,7 +123,7 @@ func TestForms_UploadKeepsLegacyBytes(t *testing.T) {
 			return m{"filename": path.Base(name), "content": with(letter), "overwrite": true}
 		}
 		w.write(name, with("\xfc"))
-		w.runSteps([]step{{function, upload("\uFFFD"), name, fault.InvalidFileType}})
+		w.runSteps([]step{{function, upload("\uFFFD"), name, errcode.InvalidFileType}})
 		if text, _ := w.read(name); text != with("\xfc") {
 			t.Errorf("%s has become %q", name, text)
 		}

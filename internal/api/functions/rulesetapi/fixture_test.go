@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/confine"
 )
 
@@ -152,8 +152,8 @@ func column(t *testing.T, r *result.Affected, name string) (list []any) {
 }
 
 // failures maps the ID of each failed item to its error code.
-func failures(r *result.Affected) map[string]fault.Code {
-	list := map[string]fault.Code{}
+func failures(r *result.Affected) map[string]errcode.Code {
+	list := map[string]errcode.Code{}
 	for _, f := range r.Failed {
 		for _, id := range f.IDs {
 			list[id.String()] = f.Err.Code
@@ -162,11 +162,11 @@ func failures(r *result.Affected) map[string]fault.Code {
 	return list
 }
 
-func codeOf(err error) fault.Code {
+func codeOf(err error) errcode.Code {
 	if err == nil {
 		return 0
 	}
-	return fault.From(err).Code
+	return errcode.From(err).Code
 }
 
 // advanceClock moves the API's clock an hour ahead, so that no file is too recently

@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // No file or directory name lets an upload or deletion escape from etc/rules,
@@ -84,12 +84,12 @@ func TestRuleset_LinksCannotEscape(t *testing.T) {
 	}
 	r := w.list("rule.get_rules", `{}`)
 	got := failures(r)
-	if r.Total != 6 || len(got) != 1 || got["etc/rules/pipe_rules.xml"] != fault.RuleParse {
+	if r.Total != 6 || len(got) != 1 || got["etc/rules/pipe_rules.xml"] != errcode.RuleParse {
 		t.Errorf("%d rules, failed %v; want 6, and the pipe failed", r.Total, got)
 	}
 	w.runSteps([]step{
-		{"rule.upload_rule_file", m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/x.xml", fault.RuleFolderAbsent},
-		{"rule.delete_rule_file", m{"filename": "away_rules.xml", "relative_dirname": "etc/rules/web"}, "etc/rules/web/away_rules.xml", fault.RuleFolderAbsent},
+		{"rule.upload_rule_file", m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/x.xml", errcode.RuleFolderAbsent},
+		{"rule.delete_rule_file", m{"filename": "away_rules.xml", "relative_dirname": "etc/rules/web"}, "etc/rules/web/away_rules.xml", errcode.RuleFolderAbsent},
 		{"rule.upload_rule_file", m{"filename": "linked_rules.xml", "content": newRule + "\n", "overwrite": true}, "etc/rules/linked_rules.xml", 0},
 		{"rule.delete_rule_file", m{"filename": "inside_rules.xml"}, "etc/rules/inside_rules.xml", 0},
 	})
@@ -110,15 +110,15 @@ func TestUpload_HostileXML(t *testing.T) {
 	bomb := "<!DOCTYPE x [<!ENTITY a \"aaaaaaaaaa\"><!ENTITY b \"&a;&a;&a;\">]>\n<aa>&b;&b;</aa>"
 	for name, test := range map[string]struct {
 		content string
-		want    fault.Code
+		want    errcode.Code
 	}{
-		"depth":         {strings.Repeat("<aa>", 100_000) + strings.Repeat("</aa>", 100_000), fault.InvalidXML},
-		"elements":      {strings.Repeat("<aa/>", 300_000), fault.InvalidXML},
-		"size":          {"<aa>" + strings.Repeat("x", 2<<20) + "</aa>", fault.InvalidFileType},
-		"attributes":    {"<aa " + strings.Repeat("x ", 100_000) + "/>", fault.InvalidXML},
-		"control chars": {"<aa>\x00</aa>", fault.InvalidXML},
-		"never closed":  {"<aa><!-- </aa>", fault.InvalidXML},
-		"entities":      {bomb, fault.InvalidXML},
+		"depth":         {strings.Repeat("<aa>", 100_000) + strings.Repeat("</aa>", 100_000), errcode.InvalidXML},
+		"elements":      {strings.Repeat("<aa/>", 300_000), errcode.InvalidXML},
+		"size":          {"<aa>" + strings.Repeat("x", 2<<20) + "</aa>", errcode.InvalidFileType},
+		"attributes":    {"<aa " + strings.Repeat("x ", 100_000) + "/>", errcode.InvalidXML},
+		"control chars": {"<aa>\x00</aa>", errcode.InvalidXML},
+		"never closed":  {"<aa><!-- </aa>", errcode.InvalidXML},
+		"entities":      {bomb, errcode.InvalidXML},
 		"external DTD":  {"<!DOCTYPE x SYSTEM \"file:///etc/passwd\">\n<aa>&x;</aa>", 0},
 	} {
 		w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": test.content, "overwrite": true}, path, test.want}})
@@ -138,10 +138,10 @@ func TestRuleset_Bounds(t *testing.T) {
 	w.api = New(Config{Home: w.api.cfg.Home, FileBytes: 2000, CacheBytes: 3000, Files: 6})
 	w.write("etc/rules/large_rules.xml", "<aa>"+strings.Repeat("x", 2000)+"</aa>")
 	got := failures(w.list("rule.get_rules", `{}`))
-	if got["etc/rules/large_rules.xml"] != fault.RuleParse {
+	if got["etc/rules/large_rules.xml"] != errcode.RuleParse {
 		t.Errorf("a file above FileBytes: %v", got)
 	}
-	if r := w.list("rule.get_rule_file", `{"filename": "large_rules.xml", "raw": true}`); failures(r)["large_rules.xml"] != fault.RuleParse {
+	if r := w.list("rule.get_rule_file", `{"filename": "large_rules.xml", "raw": true}`); failures(r)["large_rules.xml"] != errcode.RuleParse {
 		t.Errorf("get_rule_file on the same file: %v", failures(r))
 	}
 	if err := os.Remove(filepath.Join(w.dir, "etc/rules/large_rules.xml")); err != nil {
@@ -150,14 +150,14 @@ func TestRuleset_Bounds(t *testing.T) {
 	many := strings.Repeat(" ", 1900)
 	w.write("etc/rules/v_rules.xml", newRule+many[:1800])
 	w.write("etc/rules/w_rules.xml", newRule+many[:1800])
-	if got := failures(w.list("rule.get_rules", `{}`)); got["etc/rules/w_rules.xml"] != fault.RuleParse || len(got) > 3 {
+	if got := failures(w.list("rule.get_rules", `{}`)); got["etc/rules/w_rules.xml"] != errcode.RuleParse || len(got) > 3 {
 		t.Errorf("files above CacheBytes: %v", got)
 	}
 	for _, c := range "abcdefgh" {
 		w.write("etc/rules/"+string(c)+".xml", "<aa/>")
 	}
-	if _, err := w.call("rule.get_rules_files", `{}`); codeOf(err) != fault.FileUnreadable {
+	if _, err := w.call("rule.get_rules_files", `{}`); codeOf(err) != errcode.FileUnreadable {
 		t.Errorf("more files than Files: %v", err)
 	}
-	w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": "<aa>" + many + many + "</aa>"}, "etc/rules/x.xml", fault.InvalidFileType}})
+	w.runSteps([]step{{"rule.upload_rule_file", m{"filename": "x.xml", "content": "<aa>" + many + many + "</aa>"}, "etc/rules/x.xml", errcode.InvalidFileType}})
 }

@@ -2,7 +2,7 @@ package rulesetapi
 
 import (
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -18,8 +18,8 @@ type kind struct {
 	// Element names in the <ruleset> section of ossec.conf.
 	folder, include, exclude string
 
-	unreadable, forbidden, absent              fault.Code // error codes for a file that can't be read
-	folderUnknown, folderShipped, folderAbsent fault.Code
+	unreadable, forbidden, absent              errcode.Code // error codes for a file that can't be read
+	folderUnknown, folderShipped, folderAbsent errcode.Code
 
 	uploaded, notUploaded, deleted, notDeleted string
 }
@@ -27,8 +27,8 @@ type kind struct {
 var ruleKind = &kind{
 	module: "wazuh.rule", action: "rules", resource: "rule:file", userDir: layout.RulesDir, defaultDir: layout.ShippedRulesDir,
 	folder: "rule_dir", include: "rule_include", exclude: "rule_exclude",
-	unreadable: fault.RuleParse, forbidden: fault.RuleRights, absent: fault.RuleFile,
-	folderUnknown: fault.RuleFolderUnknown, folderShipped: fault.RuleFolderDefault, folderAbsent: fault.RuleFolderAbsent,
+	unreadable: errcode.RuleParse, forbidden: errcode.RuleRights, absent: errcode.RuleFile,
+	folderUnknown: errcode.RuleFolderUnknown, folderShipped: errcode.RuleFolderDefault, folderAbsent: errcode.RuleFolderAbsent,
 	uploaded: "Rule was successfully uploaded", notUploaded: "Could not upload rule",
 	deleted: "Rule file was successfully deleted", notDeleted: "Could not delete rule file",
 }
@@ -36,15 +36,15 @@ var ruleKind = &kind{
 var decoderKind = &kind{
 	module: "wazuh.decoder", action: "decoders", resource: "decoder:file", userDir: layout.DecodersDir, defaultDir: layout.ShippedDecodersDir,
 	folder: "decoder_dir", include: "decoder_include", exclude: "decoder_exclude",
-	unreadable: fault.DecoderParse, forbidden: fault.DecoderRights, absent: fault.DecoderFile,
-	folderUnknown: fault.DecoderFolderUnknown, folderShipped: fault.DecoderFolderDefault, folderAbsent: fault.DecoderFolderAbsent,
+	unreadable: errcode.DecoderParse, forbidden: errcode.DecoderRights, absent: errcode.DecoderFile,
+	folderUnknown: errcode.DecoderFolderUnknown, folderShipped: errcode.DecoderFolderDefault, folderAbsent: errcode.DecoderFolderAbsent,
 	uploaded: "Decoder was successfully uploaded", notUploaded: "Could not upload decoder",
 	deleted: "Decoder file was successfully deleted", notDeleted: "Could not delete decoder file",
 }
 
 var listKind = &kind{
 	module: "wazuh.cdb_list", action: "lists", resource: "list:file", userDir: layout.ListsDir,
-	unreadable: fault.ListFormat, forbidden: fault.ListRights, absent: fault.ListAbsent,
+	unreadable: errcode.ListFormat, forbidden: errcode.ListRights, absent: errcode.ListAbsent,
 	uploaded: "CDB list file uploaded successfully", notUploaded: "Could not upload CDB list file",
 	deleted: "CDB list file was successfully deleted", notDeleted: "Could not delete CDB list file",
 }

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 var (
@@ -106,7 +106,7 @@ func (a *API) getListFile(ctx context.Context, c *dapi.Call, args listFileArgs) 
 	}
 	f, problem := a.findList(name)
 	if problem != nil {
-		r.Fail(problem, fault.TextID(name))
+		r.Fail(problem, errcode.TextID(name))
 		return r, nil
 	}
 	a.readingList.Lock()
@@ -117,14 +117,14 @@ func (a *API) getListFile(ctx context.Context, c *dapi.Call, args listFileArgs) 
 	text, _, err := a.disk.readFile(f.path(), a.cfg.FileBytes)
 	switch {
 	case err != nil:
-		r.Fail(listKind.fault(f, err), fault.TextID(name))
+		r.Fail(listKind.fault(f, err), errcode.TextID(name))
 		return r, nil
 	case args.Raw:
 		return rawText(text)
 	}
 	entries, err := parseList(text)
 	if err != nil {
-		r.Fail(listKind.fault(f, err), fault.TextID(name))
+		r.Fail(listKind.fault(f, err), errcode.TextID(name))
 		return r, nil
 	}
 	r.Items, r.Total = []json.RawMessage{entriesToJSON(entries)}, 1

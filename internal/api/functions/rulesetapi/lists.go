@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	cdb "testudo/internal/analysis/rules/list"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/textfile"
 )
@@ -220,10 +220,10 @@ func (a *API) listFiles() ([]file, error) {
 
 // findList returns the list with the given file name. If several directories have one,
 // the first in sort order wins, so etc/lists precedes its subdirectories.
-func (a *API) findList(name string) (file, *fault.Error) {
+func (a *API) findList(name string) (file, *errcode.Error) {
 	all, err := a.listFiles()
 	if err != nil {
-		return file{}, fault.From(err)
+		return file{}, errcode.From(err)
 	}
 	for _, f := range all {
 		if f.name == name {
@@ -232,8 +232,8 @@ func (a *API) findList(name string) (file, *fault.Error) {
 	}
 	if fs.ValidPath(name) && path.Base(name) == name {
 		if info, err := a.cfg.Home.Stat(path.Join(listKind.userDir, name)); err == nil && info.IsDir() {
-			return file{}, fault.New(fault.ListIsFolder, nil)
+			return file{}, errcode.New(errcode.ListIsFolder, nil)
 		}
 	}
-	return file{}, fault.New(fault.ListAbsent, nil)
+	return file{}, errcode.New(errcode.ListAbsent, nil)
 }

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/ossecxml"
 	"testudo/internal/platform/confine"
@@ -36,7 +36,7 @@ type confFile struct {
 func (c *confFile) ruleset(d disk) (elements []*ossecxml.Element, err error) {
 	roots, err := c.read(d)
 	if err != nil {
-		return nil, fault.Wrap(fault.UnknownComponent, config.ConfPath+": "+reason(err), err)
+		return nil, errcode.Wrap(errcode.UnknownComponent, config.ConfPath+": "+reason(err), err)
 	}
 	found := false
 	for _, root := range roots {
@@ -47,7 +47,7 @@ func (c *confFile) ruleset(d disk) (elements []*ossecxml.Element, err error) {
 		}
 	}
 	if !found {
-		return nil, fault.New(fault.SectionAbsent, "ruleset")
+		return nil, errcode.New(errcode.SectionAbsent, "ruleset")
 	}
 	return elements, nil
 }
@@ -208,7 +208,7 @@ func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 		if isMissingOrOutside(err) {
 			return nil, nil
 		}
-		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, dir+": "+reason(err), err)
 	}
 	defer d.Close()
 	names, err := d.Readdirnames(limit + 1)
@@ -216,7 +216,7 @@ func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 		if isMissingOrOutside(err) {
 			return nil, nil
 		}
-		return nil, fault.Wrap(fault.FileUnreadable, dir+": "+reason(err), err)
+		return nil, errcode.Wrap(errcode.FileUnreadable, dir+": "+reason(err), err)
 	}
 	if len(names) > limit {
 		return nil, tooManyFiles(dir, limit)
@@ -226,7 +226,7 @@ func namesIn(home confine.Dir, dir string, limit int) ([]string, error) {
 }
 
 func tooManyFiles(place string, limit int) error {
-	return fault.New(fault.FileUnreadable, fmt.Sprintf("%s has more than %d files; merge or remove some", place, limit))
+	return errcode.New(errcode.FileUnreadable, fmt.Sprintf("%s has more than %d files; merge or remove some", place, limit))
 }
 
 // isMissingOrOutside reports whether err means that a path does not exist or resolves

@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const readsLocal = `{"rbac_mode": "white", "rules:read": {"rule:file:local_rules.xml": "allow"},
@@ -18,24 +18,24 @@ func TestPermissions_OnlyFilesThatMayBeRead(t *testing.T) {
 	for _, test := range []struct {
 		function, args, member string
 		want                   []any
-		failed                 map[string]fault.Code
+		failed                 map[string]errcode.Code
 	}{
 		{"rule.get_rules", `{}`, "id", []any{100001.}, nil},
-		{"rule.get_rules", `{"rule_ids": [2, 100001]}`, "id", []any{100001.}, map[string]fault.Code{"2": fault.RuleAbsent}},
+		{"rule.get_rules", `{"rule_ids": [2, 100001]}`, "id", []any{100001.}, map[string]errcode.Code{"2": errcode.RuleAbsent}},
 		{"rule.get_rules_files", `{}`, "filename", []any{"local_rules.xml"}, nil},
 		{"rule.get_rules_files", `{"filename": ["local_rules.xml", "web_rules.xml"]}`, "filename", []any{"local_rules.xml"},
-			map[string]fault.Code{"web_rules.xml": fault.PermissionDenied}},
-		{"decoder.get_decoders", `{"names": ["mine", "aa"]}`, "name", []any{"mine"}, map[string]fault.Code{"aa": fault.DecoderAbsent}},
+			map[string]errcode.Code{"web_rules.xml": errcode.PermissionDenied}},
+		{"decoder.get_decoders", `{"names": ["mine", "aa"]}`, "name", []any{"mine"}, map[string]errcode.Code{"aa": errcode.DecoderAbsent}},
 		{"cdb_list.get_lists", `{}`, "filename", []any{"audit-keys"}, nil},
 		{"cdb_list.get_path_lists", `{"filename": ["audit-keys", "sources"]}`, "filename", []any{"audit-keys"},
-			map[string]fault.Code{"sources": fault.PermissionDenied}},
+			map[string]errcode.Code{"sources": errcode.PermissionDenied}},
 	} {
 		r := w.list(test.function, test.args)
 		if diff := cmp.Diff(test.want, column(t, r, test.member)); diff != "" {
 			t.Errorf("items of %s %s (-want +got):\n%s", test.function, test.args, diff)
 		}
 		if test.failed == nil {
-			test.failed = map[string]fault.Code{}
+			test.failed = map[string]errcode.Code{}
 		}
 		if diff := cmp.Diff(test.failed, failures(r)); diff != "" {
 			t.Errorf("failed items of %s %s (-want +got):\n%s", test.function, test.args, diff)
@@ -72,7 +72,7 @@ func TestPermissions_Refused(t *testing.T) {
 	} {
 		r, err := w.call(test.function, test.args)
 		switch {
-		case test.refused && codeOf(err) != fault.PermissionDenied:
+		case test.refused && codeOf(err) != errcode.PermissionDenied:
 			t.Errorf("%s %s: %v, want error 4000", test.function, test.args, err)
 		case !test.refused && err != nil:
 			t.Errorf("%s %s: %v", test.function, test.args, err)
@@ -87,8 +87,8 @@ func TestPermissions_OverwriteNeedsDelete(t *testing.T) {
 	w := newFixture(t)
 	w.setPermissions(`{"rbac_mode": "white", "lists:update": {"*:*:*": "allow"}, "lists:delete": {"list:file:mine": "allow"}}`)
 	w.write("etc/lists/mine", "a:b\n")
-	for name, want := range map[string]map[string]fault.Code{
-		"audit-keys": {"etc/lists/audit-keys": fault.PermissionDenied}, "mine": {}, "new": {},
+	for name, want := range map[string]map[string]errcode.Code{
+		"audit-keys": {"etc/lists/audit-keys": errcode.PermissionDenied}, "mine": {}, "new": {},
 	} {
 		r := w.list("cdb_list.upload_list_file", `{"filename": "`+name+`", "content": "k:v\n", "overwrite": true}`)
 		if diff := cmp.Diff(want, failures(r)); diff != "" {

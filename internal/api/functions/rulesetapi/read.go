@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // defaultLimit is the page size for a request without a limit.
@@ -64,7 +64,7 @@ func (a *fileArgs) check() error {
 	case "", statusAll, statusEnabled, statusDisabled:
 		return nil
 	}
-	return fault.New(fault.BadStatus, nil)
+	return errcode.New(errcode.BadStatus, nil)
 }
 
 // matches reports whether f passes the filters.
@@ -95,7 +95,7 @@ func readable(c *dapi.Call, k *kind, r *result.Affected, files []file, named str
 		return nil, rbac.Denied(k.resource, verdict.Denied...)
 	}
 	if len(verdict.Denied) > 0 {
-		r.Fail(rbac.Denied(k.resource, verdict.Denied...), fault.TextIDs(verdict.Denied...)...)
+		r.Fail(rbac.Denied(k.resource, verdict.Denied...), errcode.TextIDs(verdict.Denied...)...)
 	}
 	allowed := make(map[string]bool, len(verdict.Allowed))
 	for _, name := range verdict.Allowed {
@@ -198,27 +198,27 @@ func setPage(r *result.Affected, a *query.Args, items []json.RawMessage, rules q
 // callback accepts them. It ignores files that no longer exist.
 func failBroken[T any](r *result.Affected, k *kind, broken []*parsedFile[T], chosen func(file) bool) {
 	const maxReasons = 100 // Fail compares each reason with all earlier ones
-	further := fault.New(k.unreadable, "further mistakes; 'testudo ruleset check --all' lists them")
+	further := errcode.New(k.unreadable, "further mistakes; 'testudo ruleset check --all' lists them")
 	for _, b := range broken {
 		switch {
 		case !chosen(b.file) || errors.Is(b.err, fs.ErrNotExist):
 		case len(r.Failed) < maxReasons:
-			r.Fail(k.fault(b.file, b.err), fault.TextID(b.file.path()))
+			r.Fail(k.fault(b.file, b.err), errcode.TextID(b.file.path()))
 		default:
-			r.Fail(further, fault.TextID(b.file.path()))
+			r.Fail(further, errcode.TextID(b.file.path()))
 		}
 	}
 }
 
 // fault converts an error from reading or parsing f to an API error.
-func (k *kind) fault(f file, err error) *fault.Error {
+func (k *kind) fault(f file, err error) *errcode.Error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return fault.Wrap(k.forbidden, f.path(), err)
+		return errcode.Wrap(k.forbidden, f.path(), err)
 	case errors.Is(err, fs.ErrNotExist):
-		return fault.Wrap(k.absent, f.name, err)
+		return errcode.Wrap(k.absent, f.name, err)
 	}
-	return fault.Wrap(k.unreadable, f.path()+": "+reason(err), err)
+	return errcode.Wrap(k.unreadable, f.path()+": "+reason(err), err)
 }
 
 // getFileArgs are the arguments of get_rule_file and get_decoder_file.
@@ -245,19 +245,19 @@ func (a *API) getFile(c *dapi.Call, k *kind, r *result.Affected, args getFileArg
 		return f.name == name && (args.Directory == "" || strings.TrimRight(args.Directory, "/") == f.dir)
 	})
 	if at < 0 {
-		r.Fail(fault.New(k.absent, name), fault.TextID(name))
+		r.Fail(errcode.New(k.absent, name), errcode.TextID(name))
 		return r, nil
 	}
 	text, _, err := a.disk.readFile(files[at].path(), a.cfg.FileBytes)
 	if err != nil {
-		r.Fail(k.fault(files[at], err), fault.TextID(name))
+		r.Fail(k.fault(files[at], err), errcode.TextID(name))
 		return r, nil
 	}
 	if args.Raw {
 		return rawText(text)
 	}
 	if r.Items, err = fileToJSON(name, text); err != nil {
-		r.Fail(k.fault(files[at], err), fault.TextID(name))
+		r.Fail(k.fault(files[at], err), errcode.TextID(name))
 	}
 	r.Total = len(r.Items)
 	return r, nil

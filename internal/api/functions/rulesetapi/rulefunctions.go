@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 var (
@@ -108,12 +108,12 @@ func (a *rulesArgs) levels() (low, high int, err error) {
 	first, last, ranged := strings.Cut(text, "-")
 	l, err := strconv.ParseUint(first, 10, 16)
 	if err != nil {
-		return 0, 0, fault.New(fault.BadLevel, nil)
+		return 0, 0, errcode.New(errcode.BadLevel, nil)
 	}
 	h := l
 	if ranged {
 		if h, err = strconv.ParseUint(last, 10, 16); err != nil {
-			return 0, 0, fault.New(fault.BadLevel, nil)
+			return 0, 0, errcode.New(errcode.BadLevel, nil)
 		}
 	}
 	return int(l), int(h), nil
@@ -160,7 +160,7 @@ func (a *API) getRules(ctx context.Context, c *dapi.Call, args rulesArgs) (resul
 		}
 	}
 	for id := range missing {
-		r.Fail(fault.New(fault.RuleAbsent, nil), fault.NumberID(id))
+		r.Fail(errcode.New(errcode.RuleAbsent, nil), errcode.NumberID(id))
 	}
 	queryRules := ruleQueryRules
 	queryRules.Decoded = a.rules.decodeFunc()
@@ -200,9 +200,9 @@ func (a *API) getRequirement(ctx context.Context, c *dapi.Call, args requirement
 	r := &result.Affected{AllMsg: "All selected rules were returned", NoneMsg: "No rule was returned"}
 	at := slices.Index(requirements[:], strings.ReplaceAll(args.Requirement, "-", "_"))
 	if at < 0 {
-		e := fault.New(fault.BadRequirement, args.Requirement)
+		e := errcode.New(errcode.BadRequirement, args.Requirement)
 		e.Remedy = "Valid ones are ['" + strings.Join(requirements[:], "', '") + "']"
-		r.Fail(e, fault.TextID(args.Requirement))
+		r.Fail(e, errcode.TextID(args.Requirement))
 		return r, nil
 	}
 	return r, a.distinctValues(ctx, c, r, &args.Args, func(rl *rule) []string { return rl.requirements[at] })

@@ -7,7 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func sameJSON(t *testing.T, what, want, got string) {
@@ -143,24 +143,24 @@ func TestFunctions_Errors(t *testing.T) {
 	w := newFixture(t)
 	for _, test := range []struct {
 		function, args string
-		want           fault.Code
+		want           errcode.Code
 	}{
-		{"rule.get_rules", `{"level": "2-4-5"}`, fault.BadLevel},
-		{"rule.get_rules", `{"level": "high"}`, fault.BadLevel},
-		{"rule.get_rules", `{"status": "on"}`, fault.BadStatus},
-		{"rule.get_rules", `{"select": ["noexists"]}`, fault.BadSelect},
-		{"rule.get_rules", `{"sort_by": ["groups"]}`, fault.BadSortField},
-		{"rule.get_rules", `{"limit": 0}`, fault.LimitZero},
-		{"rule.get_groups", `{"sort_by": ["id"]}`, fault.BadSortField},
-		{"rule.get_rules_files", `{"q": "filename%=invalid"}`, fault.BadQuery},
-		{"rule.get_rules_files", `{"status": "on"}`, fault.BadStatus},
-		{"decoder.get_decoders", `{"sort_by": ["wrong"]}`, fault.BadSortField},
-		{"decoder.get_decoders_files", `{"select": ["noexists"]}`, fault.BadSelect},
-		{"cdb_list.get_lists", `{"select": ["key"]}`, fault.BadSelect},
-		{"rule.get_rules", `{"no": 1}`, fault.Unspecified},
-		{"rule.get_rule_file", `{}`, fault.Unspecified},
-		{"cdb_list.get_list_file", `{"filename": ["a", "b"]}`, fault.Unspecified},
-		{"rule.get_rules", `{"rule_ids": ["x"]}`, fault.Unspecified},
+		{"rule.get_rules", `{"level": "2-4-5"}`, errcode.BadLevel},
+		{"rule.get_rules", `{"level": "high"}`, errcode.BadLevel},
+		{"rule.get_rules", `{"status": "on"}`, errcode.BadStatus},
+		{"rule.get_rules", `{"select": ["noexists"]}`, errcode.BadSelect},
+		{"rule.get_rules", `{"sort_by": ["groups"]}`, errcode.BadSortField},
+		{"rule.get_rules", `{"limit": 0}`, errcode.LimitZero},
+		{"rule.get_groups", `{"sort_by": ["id"]}`, errcode.BadSortField},
+		{"rule.get_rules_files", `{"q": "filename%=invalid"}`, errcode.BadQuery},
+		{"rule.get_rules_files", `{"status": "on"}`, errcode.BadStatus},
+		{"decoder.get_decoders", `{"sort_by": ["wrong"]}`, errcode.BadSortField},
+		{"decoder.get_decoders_files", `{"select": ["noexists"]}`, errcode.BadSelect},
+		{"cdb_list.get_lists", `{"select": ["key"]}`, errcode.BadSelect},
+		{"rule.get_rules", `{"no": 1}`, errcode.Unspecified},
+		{"rule.get_rule_file", `{}`, errcode.Unspecified},
+		{"cdb_list.get_list_file", `{"filename": ["a", "b"]}`, errcode.Unspecified},
+		{"rule.get_rules", `{"rule_ids": ["x"]}`, errcode.Unspecified},
 	} {
 		if _, err := w.call(test.function, test.args); codeOf(err) != test.want {
 			t.Errorf("%s %s: got %v, want %d", test.function, test.args, err, test.want)
@@ -174,20 +174,20 @@ func TestFunctions_FailedItems(t *testing.T) {
 	w.write("etc/decoders/broken.xml", "<decoder name=\"x\">\n")
 	for _, test := range []struct {
 		function, args string
-		want           map[string]fault.Code
+		want           map[string]errcode.Code
 	}{
-		{"rule.get_rules", `{"rule_ids": [2, 77]}`, map[string]fault.Code{"77": fault.RuleAbsent, "etc/rules/broken_rules.xml": fault.RuleParse}},
-		{"rule.get_rules", `{"filename": ["local_rules.xml"]}`, map[string]fault.Code{}},
-		{"rule.get_groups", `{}`, map[string]fault.Code{"etc/rules/broken_rules.xml": fault.RuleParse}},
-		{"decoder.get_decoders", `{"names": ["aa", "no", "no"], "status": "disabled"}`, map[string]fault.Code{"no": fault.DecoderAbsent}},
-		{"decoder.get_decoder_file", `{"filename": "broken.xml"}`, map[string]fault.Code{"broken.xml": fault.DecoderParse}},
+		{"rule.get_rules", `{"rule_ids": [2, 77]}`, map[string]errcode.Code{"77": errcode.RuleAbsent, "etc/rules/broken_rules.xml": errcode.RuleParse}},
+		{"rule.get_rules", `{"filename": ["local_rules.xml"]}`, map[string]errcode.Code{}},
+		{"rule.get_groups", `{}`, map[string]errcode.Code{"etc/rules/broken_rules.xml": errcode.RuleParse}},
+		{"decoder.get_decoders", `{"names": ["aa", "no", "no"], "status": "disabled"}`, map[string]errcode.Code{"no": errcode.DecoderAbsent}},
+		{"decoder.get_decoder_file", `{"filename": "broken.xml"}`, map[string]errcode.Code{"broken.xml": errcode.DecoderParse}},
 		{"decoder.get_decoder_file", `{"filename": "0005-a_decoders.xml", "relative_dirname": "etc/decoders"}`,
-			map[string]fault.Code{"0005-a_decoders.xml": fault.DecoderFile}},
-		{"cdb_list.get_list_file", `{"filename": "amazon"}`, map[string]fault.Code{"amazon": fault.ListIsFolder}},
-		{"cdb_list.get_list_file", `{"filename": "../ossec.conf"}`, map[string]fault.Code{"../ossec.conf": fault.ListAbsent}},
-		{"rule.get_rule_file", `{"filename": "../ossec.conf"}`, map[string]fault.Code{"../ossec.conf": fault.RuleFile}},
+			map[string]errcode.Code{"0005-a_decoders.xml": errcode.DecoderFile}},
+		{"cdb_list.get_list_file", `{"filename": "amazon"}`, map[string]errcode.Code{"amazon": errcode.ListIsFolder}},
+		{"cdb_list.get_list_file", `{"filename": "../ossec.conf"}`, map[string]errcode.Code{"../ossec.conf": errcode.ListAbsent}},
+		{"rule.get_rule_file", `{"filename": "../ossec.conf"}`, map[string]errcode.Code{"../ossec.conf": errcode.RuleFile}},
 		{"rule.get_rule_file", `{"filename": "local_rules.xml", "relative_dirname": "etc/../etc/rules"}`,
-			map[string]fault.Code{"local_rules.xml": fault.RuleFile}},
+			map[string]errcode.Code{"local_rules.xml": errcode.RuleFile}},
 	} {
 		if diff := cmp.Diff(test.want, failures(w.list(test.function, test.args))); diff != "" {
 			t.Errorf("failed items of %s %s (-want +got):\n%s", test.function, test.args, diff)
@@ -207,7 +207,7 @@ func TestRuleset_NoSection(t *testing.T) {
 	w := newFixture(t)
 	w.write("etc/ossec.conf", "<ossec_config></ossec_config>")
 	for _, f := range []string{"rule.get_rules", "decoder.get_decoders_files"} {
-		if _, err := w.call(f, `{}`); codeOf(err) != fault.SectionAbsent {
+		if _, err := w.call(f, `{}`); codeOf(err) != errcode.SectionAbsent {
 			t.Errorf("%s: %v, want error 1106", f, err)
 		}
 	}
@@ -215,7 +215,7 @@ func TestRuleset_NoSection(t *testing.T) {
 		t.Errorf("%d lists, want 2: they need no section", r.Total)
 	}
 	w.write("etc/ossec.conf", "<ossec_config>")
-	if _, err := w.call("rule.get_rules", `{}`); codeOf(err) != fault.UnknownComponent {
+	if _, err := w.call("rule.get_rules", `{}`); codeOf(err) != errcode.UnknownComponent {
 		t.Errorf("a broken ossec.conf: %v, want error 1101", err)
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const whoami = `title: Whoami
@@ -47,7 +47,7 @@ func TestSigma_Rules(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", args, got, want)
 		}
 	}
-	if got := failures(w.list("rule.get_rules", "{}")); len(got) != 1 || got["etc/rules/broken.yml"] != fault.RuleParse {
+	if got := failures(w.list("rule.get_rules", "{}")); len(got) != 1 || got["etc/rules/broken.yml"] != errcode.RuleParse {
 		t.Errorf("the failed items are %v", got)
 	}
 	if got := fmt.Sprintf("%s", w.list("rule.get_requirement", `{"requirement":"mitre"}`).Items); !strings.Contains(got, "T1033") {
@@ -77,7 +77,7 @@ func TestSigma_Rules(t *testing.T) {
 
 func TestSigma_Files(t *testing.T) {
 	w := newFixture(t)
-	upload := func(function, dir, content string) map[string]fault.Code {
+	upload := func(function, dir, content string) map[string]errcode.Code {
 		return failures(w.list(function, fmt.Sprintf(`{"filename":"a.yml","relative_dirname":%q,"content":%q}`, dir, content)))
 	}
 	if failed := upload("rule.upload_rule_file", "etc/rules/own/windows", whoami+"---\n"+whoami); len(failed) > 0 {
@@ -87,16 +87,16 @@ func TestSigma_Files(t *testing.T) {
 		!strings.Contains(string(r.Items[1]), `{"Image|endswith": "\\whoami.exe", "ProcessId": 4, "User": null}`) {
 		t.Errorf("got %s", r.Items)
 	}
-	for dir, want := range map[string]fault.Code{
-		"etc/rules/../lists": fault.RuleFolderUnknown, "etc/rules/.hidden": fault.RuleFolderUnknown,
-		"custom/rules/own": fault.RuleFolderUnknown, "ruleset/rules/own": fault.RuleFolderDefault,
+	for dir, want := range map[string]errcode.Code{
+		"etc/rules/../lists": errcode.RuleFolderUnknown, "etc/rules/.hidden": errcode.RuleFolderUnknown,
+		"custom/rules/own": errcode.RuleFolderUnknown, "ruleset/rules/own": errcode.RuleFolderDefault,
 	} {
 		if got := fmt.Sprint(upload("rule.upload_rule_file", dir, whoami)); !strings.HasSuffix(got, fmt.Sprint(":", want, "]")) {
 			t.Errorf("%s: got %s, want %v", dir, got, want)
 		}
 	}
-	if upload("rule.upload_rule_file", "etc/rules/new", "a: b: c")["etc/rules/new/a.yml"] != fault.ConfigRejected ||
-		upload("decoder.upload_decoder_file", "etc/decoders", whoami)["etc/decoders/a.yml"] != fault.InvalidFileType {
+	if upload("rule.upload_rule_file", "etc/rules/new", "a: b: c")["etc/rules/new/a.yml"] != errcode.ConfigRejected ||
+		upload("decoder.upload_decoder_file", "etc/decoders", whoami)["etc/decoders/a.yml"] != errcode.InvalidFileType {
 		t.Error("broken YAML, or a Sigma file as a decoder, isn't refused")
 	}
 	w.list("rule.delete_rule_file", `{"filename":"a.yml","relative_dirname":"etc/rules/own/windows"}`)

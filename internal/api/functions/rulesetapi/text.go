@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // This file offers uploads and deletions to package editapi, which checks the permissions. Its paths
@@ -18,7 +18,7 @@ func (a *API) targetAt(file string) (target, error) {
 			return a.resolveTarget(k, path.Dir(file), path.Base(file))
 		}
 	}
-	return target{}, fault.New(fault.InvalidFileType, clip(file))
+	return target{}, errcode.New(errcode.InvalidFileType, clip(file))
 }
 
 // CheckPath returns an error unless a file can be uploaded to this path.

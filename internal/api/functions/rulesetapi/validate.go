@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // maxNameBytes limits the length of an uploaded file's name. It leaves room for the
@@ -25,12 +25,12 @@ func (k *kind) checkName(name string) error {
 	stem, extraChars := name, ""
 	if k != listKind {
 		if !isXML(name) && !k.isSigma(name) {
-			return fault.New(fault.InvalidFileType, clip(name))
+			return errcode.New(errcode.InvalidFileType, clip(name))
 		}
 		stem, extraChars = strings.TrimSuffix(name, path.Ext(name)), "."
 	}
 	if stem == "" || len(name) > maxNameBytes || stem[0] == '.' || strings.Trim(stem, nameChars+extraChars) != "" {
-		return fault.New(k.badName(), clip(name))
+		return errcode.New(k.badName(), clip(name))
 	}
 	return nil
 }
@@ -39,11 +39,11 @@ func (k *kind) checkName(name string) error {
 func isXML(name string) bool { return strings.EqualFold(path.Ext(name), ".xml") }
 
 // badName returns the error code for an invalid file name.
-func (k *kind) badName() fault.Code {
+func (k *kind) badName() errcode.Code {
 	if k == listKind {
-		return fault.ListPath
+		return errcode.ListPath
 	}
-	return fault.FileAbsent
+	return errcode.FileAbsent
 }
 
 // clip truncates user input for use in an error message.
@@ -68,15 +68,15 @@ func (a *API) writableDir(k *kind, dir, name string) (within string, err error) 
 	isListed := func(folder string) bool { return folder == dir || k.isSigma(name) && isSigmaDir(folder, dir) }
 	switch {
 	case dir == k.defaultDir || strings.HasPrefix(dir, k.defaultDir+"/"):
-		return "", fault.New(k.folderShipped, clip(dir))
+		return "", errcode.New(k.folderShipped, clip(dir))
 	case !slices.ContainsFunc(k.locationsIn(section).folders, isListed):
-		return "", fault.New(k.folderUnknown, clip(dir))
+		return "", errcode.New(k.folderUnknown, clip(dir))
 	case dir == k.userDir:
 		return ".", nil
 	}
 	within, ok := strings.CutPrefix(dir, k.userDir+"/")
 	if !ok {
-		return "", fault.New(k.folderUnknown, clip(dir))
+		return "", errcode.New(k.folderUnknown, clip(dir))
 	}
 	return within, nil
 }
@@ -84,29 +84,29 @@ func (a *API) writableDir(k *kind, dir, name string) (within string, err error) 
 // checkContent rejects an upload that is empty, is larger than limit or doesn't parse.
 func (k *kind) checkContent(name, content string, limit int64, isExternal bool) error {
 	if strings.TrimSpace(content) == "" {
-		return fault.New(fault.EmptyFile, nil)
+		return errcode.New(errcode.EmptyFile, nil)
 	}
 	if int64(len(content)) > limit {
-		return fault.New(fault.InvalidFileType, fmt.Sprintf("more than %d bytes", limit))
+		return errcode.New(errcode.InvalidFileType, fmt.Sprintf("more than %d bytes", limit))
 	}
 	if k == listKind {
 		err := checkList([]byte(content))
 		switch {
 		case errors.Is(err, errNoEntry):
-			return fault.New(fault.EmptyFile, nil)
+			return errcode.New(errcode.EmptyFile, nil)
 		case err != nil:
-			return fault.New(fault.ListFormat, err.Error())
+			return errcode.New(errcode.ListFormat, err.Error())
 		}
 		return nil
 	}
 	if k == ruleKind && ruleset.IsSilence(name) {
 		if _, err := ruleset.ReadTerms(content); err != nil { // nodes that skip the terms would stay silenced for ever
-			return fault.New(fault.ConfigRejected, fmt.Sprintf("line %d: the silence can't be stored, because %v", err.Line, err))
+			return errcode.New(errcode.ConfigRejected, fmt.Sprintf("line %d: the silence can't be stored, because %v", err.Line, err))
 		}
 	}
 	if k.isSigma(name) {
 		if broken := sigma.Check(sigma.File{Text: []byte(content)}); broken != nil {
-			return fault.New(fault.ConfigRejected, reason(broken))
+			return errcode.New(errcode.ConfigRejected, reason(broken))
 		}
 		return nil
 	}
@@ -115,22 +115,22 @@ func (k *kind) checkContent(name, content string, limit int64, isExternal bool) 
 
 // checkXML parses a rule or decoder file with the analysis engine's parser. If
 // isExternal is set, it also applies the stricter syntax of wazuh-analysisd. It fails
-// with fault.InvalidXML.
+// with errcode.InvalidXML.
 func checkXML(content []byte, isExternal bool) error {
 	roots, err := rulexml.Parse("upload", content)
 	if problem, ok := errors.AsType[*rulexml.Problem](err); ok {
-		return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
+		return errcode.New(errcode.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 	}
 	if isExternal {
 		if _, problem := rulexml.ParseStrict(content); problem != nil {
-			return fault.New(fault.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
+			return errcode.New(errcode.InvalidXML, fmt.Sprintf("line %d: %s", problem.Line, problem.Message()))
 		}
 	}
 	if len(roots) == 0 {
-		return fault.New(fault.InvalidXML, "no element: line 1")
+		return errcode.New(errcode.InvalidXML, "no element: line 1")
 	}
 	if _, err := parseXML(content); err != nil { // reject a file that the API couldn't show: too large, or not text
-		return fault.New(fault.InvalidXML, reason(err))
+		return errcode.New(errcode.InvalidXML, reason(err))
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
@@ -71,15 +71,15 @@ func (a *API) openUserDir(t target) (*os.Root, error) {
 		root.Close()
 	}
 	if t.kind == listKind {
-		return nil, fault.Wrap(fault.ListCreate, t.dir, err)
+		return nil, errcode.Wrap(errcode.ListCreate, t.dir, err)
 	}
-	return nil, fault.Wrap(t.kind.folderAbsent, t.dir, err)
+	return nil, errcode.Wrap(t.kind.folderAbsent, t.dir, err)
 }
 
 // requireMaster fails on a worker, where synchronisation would overwrite any change.
 func requireMaster(c *dapi.Call) error {
 	if !c.Master {
-		return fault.New(fault.Unspecified, "ruleset files can only be changed on the master")
+		return errcode.New(errcode.Unspecified, "ruleset files can only be changed on the master")
 	}
 	return nil
 }
@@ -106,11 +106,11 @@ func (a *API) upload(c *dapi.Call, k *kind, args uploadArgs) (result.Result, err
 // failFile records err in r as a failure of the named file. An error that is not about
 // the file, such as a broken ossec.conf, fails the whole request instead.
 func failFile(r *result.Affected, name string, err error) (result.Result, error) {
-	var e *fault.Error
-	if !errors.As(err, &e) || e.Code == fault.SectionAbsent || e.Code == fault.UnknownComponent {
+	var e *errcode.Error
+	if !errors.As(err, &e) || e.Code == errcode.SectionAbsent || e.Code == errcode.UnknownComponent {
 		return nil, err
 	}
-	r.Fail(e, fault.TextID(name))
+	r.Fail(e, errcode.TextID(name))
 	return r, nil
 }
 
@@ -146,13 +146,13 @@ func (a *API) storeFile(c *dapi.Call, k *kind, args *uploadArgs) error {
 	case err != nil:
 		return t.writeError(err)
 	case info.IsDir() && k == listKind:
-		return fault.New(fault.ListIsFolder, nil)
+		return errcode.New(errcode.ListIsFolder, nil)
 	case info.IsDir() || !args.Overwrite:
-		return fault.New(fault.UploadExists, nil)
+		return errcode.New(errcode.UploadExists, nil)
 	case !c.Permissions.Allows(k.action+":delete", k.resource+":"+t.name):
 		return rbac.Denied(k.resource, t.name)
 	case a.losesLegacyBytes(path.Join(k.userDir, t.relPath), args.Content):
-		return fault.New(fault.InvalidFileType, "the stored file is in a legacy code page, and the upload has U+FFFD in place of its characters; retype them, or edit the file on the disk")
+		return errcode.New(errcode.InvalidFileType, "the stored file is in a legacy code page, and the upload has U+FFFD in place of its characters; retype them, or edit the file on the disk")
 	}
 	if err := a.checkLoads(t, args.Content); err != nil {
 		return err
@@ -175,7 +175,7 @@ func (a *API) checkLoads(t target, content string) error {
 		return nil
 	}
 	if err := a.cfg.Loads(path.Join(t.kind.userDir, t.relPath), t.kind == decoderKind, []byte(content)); err != nil {
-		return fault.New(fault.ConfigRejected, err.Error())
+		return errcode.New(errcode.ConfigRejected, err.Error())
 	}
 	return nil
 }
@@ -199,14 +199,14 @@ func (a *API) checkUniqueListName(t target) error {
 		return err
 	}
 	if slices.ContainsFunc(all, func(f file) bool { return f.name == t.name && f.dir != t.dir }) {
-		return fault.New(fault.ListNameTaken, nil)
+		return errcode.New(errcode.ListNameTaken, nil)
 	}
 	return nil
 }
 
 // writeError converts a system error from writing t to an API error.
-func (t target) writeError(err error) *fault.Error {
-	if refusal, ok := fault.As(err); ok {
+func (t target) writeError(err error) *errcode.Error {
+	if refusal, ok := errcode.As(err); ok {
 		return refusal
 	}
 	why := "writing the file failed"
@@ -215,9 +215,9 @@ func (t target) writeError(err error) *fault.Error {
 		why += ": " + number.Error()
 	}
 	if t.kind == listKind {
-		return fault.Wrap(fault.ListCreate, atomicfile.Advice(err, why), err)
+		return errcode.Wrap(errcode.ListCreate, atomicfile.Advice(err, why), err)
 	}
-	return fault.Wrap(fault.ConfigWrite, atomicfile.Advice(err, why), err)
+	return errcode.Wrap(errcode.ConfigWrite, atomicfile.Advice(err, why), err)
 }
 
 // leftoverAge is the age at which a temporary file counts as left over from a crash.
@@ -287,23 +287,23 @@ func (a *API) unlink(c *dapi.Call, k *kind, dir, name string, confirm func() err
 	info, err := root.Lstat(t.relPath)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fault.New(fault.UploadAbsent, nil)
+		return errcode.New(errcode.UploadAbsent, nil)
 	case err != nil:
-		return fault.Wrap(fault.UploadNotDeleted, nil, err)
+		return errcode.Wrap(errcode.UploadNotDeleted, nil, err)
 	case info.IsDir():
-		return fault.New(fault.UploadNotDeleted, nil)
+		return errcode.New(errcode.UploadNotDeleted, nil)
 	}
 	removal.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
 	if k == listKind {
 		// Remove the compiled list first, so that a failure cannot leave a compiled
 		// list without its source file.
 		if err := root.Remove(t.relPath + compiledSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fault.Wrap(fault.UploadNotDeleted, nil, err)
+			return errcode.Wrap(errcode.UploadNotDeleted, nil, err)
 		}
 	}
 	if err := root.Remove(t.relPath); err != nil {
 		err = atomicfile.Explain(a.cfg.Home, path.Join(k.userDir, t.relPath), err)
-		return fault.Wrap(fault.UploadNotDeleted, atomicfile.Advice(err, nil), err)
+		return errcode.Wrap(errcode.UploadNotDeleted, atomicfile.Advice(err, nil), err)
 	}
 	c.Wrote(path.Join(k.userDir, t.relPath))
 	return syncDirectory(root, path.Dir(t.relPath))
@@ -313,10 +313,10 @@ func (a *API) unlink(c *dapi.Call, k *kind, dir, name string, confirm func() err
 func syncDirectory(root *os.Root, dir string) error {
 	d, err := root.Open(dir)
 	if err != nil {
-		return fault.Wrap(fault.FileUnreadable, strings.TrimPrefix(dir, "./"), err)
+		return errcode.Wrap(errcode.FileUnreadable, strings.TrimPrefix(dir, "./"), err)
 	}
 	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fault.Wrap(fault.FileUnreadable, "syncing the directory failed; the file may reappear after a crash", err)
+		return errcode.Wrap(errcode.FileUnreadable, "syncing the directory failed; the file may reappear after a crash", err)
 	}
 	return nil
 }

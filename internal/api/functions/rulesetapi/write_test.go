@@ -13,7 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/filelimit"
 )
 
@@ -24,7 +24,7 @@ type step struct {
 	function string
 	args     map[string]any
 	path     string
-	failed   fault.Code
+	failed   errcode.Code
 }
 
 func (w *fixture) runSteps(steps []step) {
@@ -36,7 +36,7 @@ func (w *fixture) runSteps(steps []step) {
 		}
 		r := w.list(s.function, string(args))
 		if s.failed != 0 {
-			if diff := cmp.Diff(map[string]fault.Code{s.path: s.failed}, failures(r)); diff != "" || r.Total != 0 {
+			if diff := cmp.Diff(map[string]errcode.Code{s.path: s.failed}, failures(r)); diff != "" || r.Total != 0 {
 				w.t.Errorf("step %d, %s %.100s: %d items, failed (-want +got):\n%s", i, s.function, args, r.Total, diff)
 			}
 			continue
@@ -57,20 +57,20 @@ func TestRules_UploadedAndDeleted(t *testing.T) {
 	w.runSteps([]step{
 		{up, m{"filename": "new_rule.xml", "content": newRule}, "etc/rules/new_rule.xml", 0},
 		{up, m{"filename": "new_rule.xml", "content": newRule, "relative_dirname": "etc/rules/web"}, "etc/rules/web/new_rule.xml", 0},
-		{up, m{"filename": "new_rule.xml", "content": newRule}, "etc/rules/new_rule.xml", fault.UploadExists},
+		{up, m{"filename": "new_rule.xml", "content": newRule}, "etc/rules/new_rule.xml", errcode.UploadExists},
 		{up, m{"filename": "new_rule.xml", "content": newRule + "\n", "overwrite": true}, "etc/rules/new_rule.xml", 0},
-		{up, m{"filename": "new_rule.xml", "content": "<group>\n<rule>\n</group>", "overwrite": true}, "etc/rules/new_rule.xml", fault.InvalidXML},
-		{up, m{"filename": "x.xml", "content": "no element"}, "etc/rules/x.xml", fault.InvalidXML},
-		{up, m{"filename": "x.xml", "content": " \n"}, "etc/rules/x.xml", fault.EmptyFile},
-		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "ruleset/rules"}, "ruleset/rules/x.xml", fault.RuleFolderDefault},
-		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/other"}, "etc/rules/other/x.xml", fault.RuleFolderUnknown},
-		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "custom/rules"}, "custom/rules/x.xml", fault.RuleFolderUnknown},
-		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/gone"}, "etc/rules/gone/x.xml", fault.RuleFolderAbsent},
+		{up, m{"filename": "new_rule.xml", "content": "<group>\n<rule>\n</group>", "overwrite": true}, "etc/rules/new_rule.xml", errcode.InvalidXML},
+		{up, m{"filename": "x.xml", "content": "no element"}, "etc/rules/x.xml", errcode.InvalidXML},
+		{up, m{"filename": "x.xml", "content": " \n"}, "etc/rules/x.xml", errcode.EmptyFile},
+		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "ruleset/rules"}, "ruleset/rules/x.xml", errcode.RuleFolderDefault},
+		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/other"}, "etc/rules/other/x.xml", errcode.RuleFolderUnknown},
+		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "custom/rules"}, "custom/rules/x.xml", errcode.RuleFolderUnknown},
+		{up, m{"filename": "x.xml", "content": newRule, "relative_dirname": "etc/rules/gone"}, "etc/rules/gone/x.xml", errcode.RuleFolderAbsent},
 		{del, m{"filename": "new_rule.xml"}, "etc/rules/new_rule.xml", 0},
-		{del, m{"filename": "new_rule.xml"}, "etc/rules/new_rule.xml", fault.UploadAbsent},
+		{del, m{"filename": "new_rule.xml"}, "etc/rules/new_rule.xml", errcode.UploadAbsent},
 		{del, m{"filename": "new_rule.xml", "relative_dirname": "etc/rules/web"}, "etc/rules/web/new_rule.xml", 0},
-		{del, m{"filename": "0010-base_rules.xml"}, "etc/rules/0010-base_rules.xml", fault.UploadAbsent},
-		{del, m{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules"}, "ruleset/rules/0010-base_rules.xml", fault.RuleFolderDefault},
+		{del, m{"filename": "0010-base_rules.xml"}, "etc/rules/0010-base_rules.xml", errcode.UploadAbsent},
+		{del, m{"filename": "0010-base_rules.xml", "relative_dirname": "ruleset/rules"}, "ruleset/rules/0010-base_rules.xml", errcode.RuleFolderDefault},
 	})
 	if text, gone := w.read("ruleset/rules/0010-base_rules.xml"); gone || text == "" {
 		t.Error("a default rule file was deleted")
@@ -84,18 +84,18 @@ func TestDecodersAndLists_UploadedAndDeleted(t *testing.T) {
 	decoder := `<decoder name="d"><program_name>d</program_name></decoder>`
 	w.runSteps([]step{
 		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder}, "etc/decoders/d.xml", 0},
-		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder[1:], "overwrite": true}, "etc/decoders/d.xml", fault.InvalidXML},
-		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder, "relative_dirname": "etc/rules"}, "etc/rules/d.xml", fault.DecoderFolderUnknown},
+		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder[1:], "overwrite": true}, "etc/decoders/d.xml", errcode.InvalidXML},
+		{"decoder.upload_decoder_file", m{"filename": "d.xml", "content": decoder, "relative_dirname": "etc/rules"}, "etc/rules/d.xml", errcode.DecoderFolderUnknown},
 		{"decoder.delete_decoder_file", m{"filename": "d.xml"}, "etc/decoders/d.xml", 0},
 		{up, m{"filename": "new_list", "content": "a:b\r\n\n\"c:d\":\"e\"\n"}, "etc/lists/new_list", 0},
-		{up, m{"filename": "new_list", "content": "a:b\n"}, "etc/lists/new_list", fault.UploadExists},
-		{up, m{"filename": "new_list", "content": "a:b\n:c\n", "overwrite": true}, "etc/lists/new_list", fault.ListFormat},
-		{up, m{"filename": "new_list", "content": "\n\n", "overwrite": true}, "etc/lists/new_list", fault.EmptyFile},
-		{up, m{"filename": "sources", "content": "a:b\n"}, "etc/lists/sources", fault.ListNameTaken},
-		{up, m{"filename": "amazon", "content": "a:b\n", "overwrite": true}, "etc/lists/amazon", fault.ListIsFolder},
+		{up, m{"filename": "new_list", "content": "a:b\n"}, "etc/lists/new_list", errcode.UploadExists},
+		{up, m{"filename": "new_list", "content": "a:b\n:c\n", "overwrite": true}, "etc/lists/new_list", errcode.ListFormat},
+		{up, m{"filename": "new_list", "content": "\n\n", "overwrite": true}, "etc/lists/new_list", errcode.EmptyFile},
+		{up, m{"filename": "sources", "content": "a:b\n"}, "etc/lists/sources", errcode.ListNameTaken},
+		{up, m{"filename": "amazon", "content": "a:b\n", "overwrite": true}, "etc/lists/amazon", errcode.ListIsFolder},
 		{del, m{"filename": "audit-keys"}, "etc/lists/audit-keys", 0},
-		{del, m{"filename": "sources"}, "etc/lists/sources", fault.UploadAbsent},
-		{del, m{"filename": "amazon"}, "etc/lists/amazon", fault.UploadNotDeleted},
+		{del, m{"filename": "sources"}, "etc/lists/sources", errcode.UploadAbsent},
+		{del, m{"filename": "amazon"}, "etc/lists/amazon", errcode.UploadNotDeleted},
 	})
 	if _, gone := w.read("etc/lists/audit-keys.cdb"); !gone {
 		t.Error("the compiled list is still there")
@@ -125,11 +125,11 @@ func TestWriting_OnMasterOnly(t *testing.T) {
 	w := newFixture(t)
 	w.c.Master = false
 	for _, f := range []string{"rule.upload_rule_file", "decoder.upload_decoder_file", "cdb_list.upload_list_file"} {
-		if _, err := w.call(f, `{"filename": "a.xml", "content": "<aa/>"}`); codeOf(err) != fault.Unspecified {
+		if _, err := w.call(f, `{"filename": "a.xml", "content": "<aa/>"}`); codeOf(err) != errcode.Unspecified {
 			t.Errorf("%s on a worker: %v", f, err)
 		}
 	}
-	if _, err := w.call("rule.delete_rule_file", `{"filename": "local_rules.xml"}`); codeOf(err) != fault.Unspecified {
+	if _, err := w.call("rule.delete_rule_file", `{"filename": "local_rules.xml"}`); codeOf(err) != errcode.Unspecified {
 		t.Errorf("deletion on a worker: %v", err)
 	}
 	if _, gone := w.read("etc/rules/local_rules.xml"); gone {
@@ -205,7 +205,7 @@ func TestUpload_FailureLeavesTheOldFile(t *testing.T) {
 		w := newFixture(t)
 		args := m{"filename": "local_rules.xml", "content": "<aa><!--" + strings.Repeat("x", 2<<20) + "--></aa>", "overwrite": true}
 		limit(1<<20, func() {
-			w.runSteps([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", fault.ConfigWrite}})
+			w.runSteps([]step{{"rule.upload_rule_file", args, "etc/rules/local_rules.xml", errcode.ConfigWrite}})
 		})
 		if text, _ := w.read("etc/rules/local_rules.xml"); !strings.Contains(text, "100001") {
 			t.Errorf("the old file is gone: %q", text)

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 const module = "wazuh.security"
@@ -73,7 +73,7 @@ func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(con
 			return nil, err
 		}
 		if a.users == nil {
-			return nil, fault.New(fault.Unspecified, "only the master has the API's users")
+			return nil, errcode.New(errcode.Unspecified, "only the master has the API's users")
 		}
 		return run(ctx, c, args)
 	})
@@ -99,18 +99,18 @@ func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subjec
 }
 
 // codes maps the errors of userdb.Tx to the API's error codes.
-type codes map[error]fault.Code
+type codes map[error]errcode.Code
 
 // of converts err to the error of a failed item. It returns nil if err is nil, or if err
 // should fail the whole request.
-func (c codes) of(err error) *fault.Error {
+func (c codes) of(err error) *errcode.Error {
 	for refusal, code := range c {
 		if errors.Is(err, refusal) {
-			return fault.New(code, nil)
+			return errcode.New(code, nil)
 		}
 	}
-	if fault.Has(err, fault.SecurityLimit) || fault.Has(err, fault.BadPolicy) || fault.Has(err, fault.BadSecurityRule) {
-		return fault.From(err)
+	if errcode.Has(err, errcode.SecurityLimit) || errcode.Has(err, errcode.BadPolicy) || errcode.Has(err, errcode.BadSecurityRule) {
+		return errcode.From(err)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ type settingsArgs struct {
 func (a *API) updateSettings(ctx context.Context, _ *dapi.Call, args settingsArgs) (result.Result, error) {
 	settings := userdb.DefaultSettings()
 	if len(args.Settings) == 0 || json.Unmarshal(args.Settings.JSON(), &settings) != nil {
-		return nil, fault.New(fault.SecurityConfig, "expected auth_token_exp_timeout in seconds, rbac_mode, or both")
+		return nil, errcode.New(errcode.SecurityConfig, "expected auth_token_exp_timeout in seconds, rbac_mode, or both")
 	}
 	if err := a.users.SetSettings(ctx, settings); err != nil {
 		return nil, err

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // fixture is a master's security API with a new user database. It also holds the identity
@@ -56,7 +56,7 @@ func summary(r result.Result, err error) string {
 	if _, bad := errors.AsType[*dapi.ArgumentError](err); bad {
 		return "bad arguments"
 	} else if err != nil {
-		return fmt.Sprint(fault.From(err).Class.Title(), " ", fault.From(err).Code)
+		return fmt.Sprint(errcode.From(err).Class.Title(), " ", errcode.From(err).Code)
 	}
 	switch r := r.(type) {
 	case *result.Plain:
@@ -262,7 +262,7 @@ func TestFunctions_FollowContract(t *testing.T) {
 				args = append(args, result.Member{Name: a.Name, Value: []byte(cmp.Or(values[a.Name], "null"))})
 			}
 			_, err := f.run(function.Name, string(args.JSON()))
-			if denied := fault.Has(err, fault.PermissionDenied); denied != (len(op.Actions) > 0) || err != nil && !denied {
+			if denied := errcode.Has(err, errcode.PermissionDenied); denied != (len(op.Actions) > 0) || err != nil && !denied {
 				t.Errorf("%s %s: %v", op.Method, op.Path, err)
 			}
 			for _, p := range function.Needs {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // exampleValues maps a resource type to the value that the example policies use for it.
@@ -28,7 +28,7 @@ type actionsArgs struct {
 // the endpoint needs.
 func getActions(_ context.Context, _ *dapi.Call, args actionsArgs) (result.Result, error) {
 	if method, path, _ := strings.Cut(args.Endpoint, " "); args.Endpoint != "" && contract.Find(method, path) == nil {
-		return nil, fault.New(fault.UnknownEndpoint, nil)
+		return nil, errcode.New(errcode.UnknownEndpoint, nil)
 	}
 	data := result.Object{}
 	for _, action := range contract.Actions() {
@@ -82,7 +82,7 @@ func getResources(_ context.Context, _ *dapi.Call, args resourcesArgs) (result.R
 		}
 	}
 	if data == nil {
-		return nil, fault.New(fault.UnknownResource, nil)
+		return nil, errcode.New(errcode.UnknownResource, nil)
 	}
 	return result.Data(data)
 }

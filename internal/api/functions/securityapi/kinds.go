@@ -4,16 +4,16 @@ import (
 	"encoding/json"
 
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // kind describes how the API presents users, roles, policies or rules.
 type kind struct {
 	userdb.Kind
-	one, many string     // singular and plural noun, for messages
-	fields    []string   // an item's fields; a list can be sorted by the first two
-	absent    fault.Code // error for an id that doesn't exist
-	reserved  fault.Code // error for a reserved id, which can't be deleted
+	one, many string       // singular and plural noun, for messages
+	fields    []string     // an item's fields; a list can be sorted by the first two
+	absent    errcode.Code // error for an id that doesn't exist
+	reserved  errcode.Code // error for a reserved id, which can't be deleted
 
 	// item returns an existing object as it appears in answers.
 	item func(s *userdb.Snapshot, id int) any
@@ -22,19 +22,19 @@ type kind struct {
 var (
 	users = &kind{
 		Kind: userdb.Users, one: "user", many: "users", fields: []string{"id", "username", "allow_run_as", "roles"},
-		absent: fault.UserAbsent, reserved: fault.UserReserved, item: userItem,
+		absent: errcode.UserAbsent, reserved: errcode.UserReserved, item: userItem,
 	}
 	roles = &kind{
 		Kind: userdb.Roles, one: "role", many: "roles", fields: []string{"id", "name", "policies", "users", "rules"},
-		absent: fault.RoleAbsent, reserved: fault.ReservedID, item: roleItem,
+		absent: errcode.RoleAbsent, reserved: errcode.ReservedID, item: roleItem,
 	}
 	policies = &kind{
 		Kind: userdb.Policies, one: "policy", many: "policies", fields: []string{"id", "name", "policy", "roles"},
-		absent: fault.PolicyAbsent, reserved: fault.ReservedID, item: policyItem,
+		absent: errcode.PolicyAbsent, reserved: errcode.ReservedID, item: policyItem,
 	}
 	rules = &kind{
 		Kind: userdb.Rules, one: "security rule", many: "security rules", fields: []string{"id", "name", "rule", "roles"},
-		absent: fault.SecurityRuleAbsent, reserved: fault.ReservedID, item: ruleItem,
+		absent: errcode.SecurityRuleAbsent, reserved: errcode.ReservedID, item: ruleItem,
 	}
 )
 

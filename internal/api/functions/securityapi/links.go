@@ -9,20 +9,20 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // relation describes how the API presents the links between two kinds of objects.
 type relation struct {
 	userdb.Relation
 	owner, member     *kind
-	linked, notLinked fault.Code
+	linked, notLinked errcode.Code
 }
 
 var (
-	userRoles    = relation{userdb.UserRoles, users, roles, fault.RoleLinked, fault.RoleNotLinked}
-	rolePolicies = relation{userdb.RolePolicies, roles, policies, fault.PolicyLinked, fault.PolicyNotLinked}
-	roleRules    = relation{userdb.RoleRules, roles, rules, fault.RuleLinked, fault.RuleNotLinked}
+	userRoles    = relation{userdb.UserRoles, users, roles, errcode.RoleLinked, errcode.RoleNotLinked}
+	rolePolicies = relation{userdb.RolePolicies, roles, policies, errcode.PolicyLinked, errcode.PolicyNotLinked}
+	roleRules    = relation{userdb.RoleRules, roles, rules, errcode.RuleLinked, errcode.RuleNotLinked}
 )
 
 // Argument types of the functions that link roles to users, and policies or rules to roles.
@@ -92,7 +92,7 @@ func (a *API) link(ctx context.Context, c *dapi.Call, rel relation, named, membe
 			return err
 		}
 		if position != nil && *position < 0 {
-			return fault.New(fault.BadPosition, nil)
+			return errcode.New(errcode.BadPosition, nil)
 		}
 		to := " to " + rel.ownerName(tx.Before, owner)
 		r.AllMsg = "All " + rel.member.many + " were linked" + to
@@ -118,8 +118,8 @@ func (a *API) unlink(ctx context.Context, c *dapi.Call, rel relation, named, mem
 			return err
 		}
 		if !tx.Before.Has(rel.Owner, owner.number()) {
-			absent := fault.New(rel.owner.absent, nil)
-			absent.Class = fault.ClassNotFound
+			absent := errcode.New(rel.owner.absent, nil)
+			absent.Class = errcode.ClassNotFound
 			return absent
 		}
 		chosen.textIDs = rel.member == rules
@@ -159,9 +159,9 @@ func (rel relation) each(s *userdb.Snapshot, r *result.Affected, owner objectID,
 		case err == nil:
 			r.Total++
 		case errors.Is(err, userdb.ErrReserved):
-			chosen.fail(r, fault.New(fault.ReservedID, nil), owner)
+			chosen.fail(r, errcode.New(errcode.ReservedID, nil), owner)
 		case errors.Is(err, userdb.ErrNotFound) && ownerAbsent:
-			chosen.fail(r, fault.New(rel.owner.absent, nil), owner)
+			chosen.fail(r, errcode.New(rel.owner.absent, nil), owner)
 		case refusals.of(err) != nil:
 			chosen.fail(r, refusals.of(err), member)
 		default:

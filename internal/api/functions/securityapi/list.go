@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // defaultLimit is the size of a page if the request gives none.
@@ -66,7 +66,7 @@ func (a *API) list(ctx context.Context, c *dapi.Call, k *kind, named idList, arg
 		AllMsg: "All specified " + k.many + " were returned", SomeMsg: "Some " + k.many + " were not returned", NoneMsg: "No " + k.one + " was returned",
 	}
 	chosen.textIDs = k == rules
-	absent := fault.New(k.absent, nil)
+	absent := errcode.New(k.absent, nil)
 	for _, id := range chosen.allowed {
 		if !s.Has(k.Kind, id.number()) {
 			chosen.fail(r, absent, id)
@@ -119,7 +119,7 @@ func (a *API) delete(ctx context.Context, c *dapi.Call, k *kind, named idList) (
 		var deleted []int
 		for _, id := range chosen.allowed {
 			if caller := tx.Before.User(c.User); k == users && caller != nil && caller.ID == id.number() && caller.ID >= userdb.FirstID {
-				chosen.fail(r, fault.New(fault.UserIsCaller, nil), id)
+				chosen.fail(r, errcode.New(errcode.UserIsCaller, nil), id)
 			} else if err := tx.Delete(k.Kind, id.number()); err == nil {
 				deleted = append(deleted, id.number())
 			} else if refusal := refusals.of(err); refusal != nil {

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // messages returns an empty result with the success and failure messages for creating or
@@ -19,7 +19,7 @@ func messages(noun, verb string) *result.Affected {
 
 // addOne runs add, which creates an object. "taken" is the error code to report if the
 // object already exists.
-func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, taken fault.Code, add func(*userdb.Tx) (int, error)) (result.Result, error) {
+func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, taken errcode.Code, add func(*userdb.Tx) (int, error)) (result.Result, error) {
 	if n == "" {
 		return nil, &dapi.ArgumentError{Function: module, Reason: "the new " + k.one + " has no name"}
 	}
@@ -28,7 +28,7 @@ func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, t
 
 // updateCodes returns the error codes for a refused update. "taken" is the code to report
 // if the update would duplicate another object.
-func updateCodes(k *kind, taken fault.Code) codes {
+func updateCodes(k *kind, taken errcode.Code) codes {
 	return codes{userdb.ErrNotFound: k.absent, userdb.ErrReserved: k.reserved, userdb.ErrExists: taken}
 }
 
@@ -37,7 +37,7 @@ type roleArgs struct {
 }
 
 func (a *API) addRole(ctx context.Context, _ *dapi.Call, args roleArgs) (result.Result, error) {
-	return a.addOne(ctx, messages("Role", "created"), roles, args.Name, fault.NameOrRuleTaken, func(tx *userdb.Tx) (int, error) {
+	return a.addOne(ctx, messages("Role", "created"), roles, args.Name, errcode.NameOrRuleTaken, func(tx *userdb.Tx) (int, error) {
 		return tx.AddRole(string(args.Name))
 	})
 }
@@ -53,9 +53,9 @@ func (a *API) updateRole(ctx context.Context, c *dapi.Call, args updateRoleArgs)
 		return nil, err
 	}
 	if args.Name == "" {
-		return nil, fault.New(fault.EmptyUpdate, nil)
+		return nil, errcode.New(errcode.EmptyUpdate, nil)
 	}
-	refusals := updateCodes(roles, fault.NameOrRuleTaken)
+	refusals := updateCodes(roles, errcode.NameOrRuleTaken)
 	return a.changeOne(ctx, messages("Role", "updated"), roles, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
 		return id.number(), tx.RenameRole(id.number(), string(args.Name))
 	})
@@ -65,18 +65,18 @@ func (a *API) updateRole(ctx context.Context, c *dapi.Call, args updateRoleArgs)
 type definitionKind struct {
 	*kind
 	noun                      string // the kind's name in result messages, such as "Policy"
-	takenOnAdd, takenOnUpdate fault.Code
+	takenOnAdd, takenOnUpdate errcode.Code
 
 	// normalise validates a user's JSON and returns the text to store.
 	normalise func(data []byte) ([]byte, error)
 }
 
 var (
-	policyDefinitions = definitionKind{policies, "Policy", fault.NameOrPolicyTaken, fault.PolicyNameTaken, func(data []byte) ([]byte, error) {
+	policyDefinitions = definitionKind{policies, "Policy", errcode.NameOrPolicyTaken, errcode.PolicyNameTaken, func(data []byte) ([]byte, error) {
 		policy, err := rbac.ParsePolicy(data)
 		return policy.JSON(), err
 	}}
-	ruleDefinitions = definitionKind{rules, "Security rule", fault.NameOrRuleTaken, fault.NameOrRuleTaken, func(data []byte) ([]byte, error) {
+	ruleDefinitions = definitionKind{rules, "Security rule", errcode.NameOrRuleTaken, errcode.NameOrRuleTaken, func(data []byte) ([]byte, error) {
 		rule, err := rbac.ParseRule(data)
 		if err != nil {
 			return nil, err
@@ -137,7 +137,7 @@ func (a *API) updateDefinition(ctx context.Context, c *dapi.Call, d definitionKi
 		return nil, err
 	}
 	if n == "" && data == nil {
-		return nil, fault.New(fault.EmptyUpdate, nil)
+		return nil, errcode.New(errcode.EmptyUpdate, nil)
 	}
 	var invalid error
 	if data != nil {

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // noResource is the resource type of actions without an object.
@@ -40,8 +40,8 @@ func checkResourceless(c *dapi.Call, needed []dapi.Permission) error {
 // selection holds the objects that a request is about.
 type selection struct {
 	allowed []objectID
-	denied  *fault.Error // error 4000, listing the denied objects; nil if no named object is denied
-	named   bool         // false if the request is for all objects
+	denied  *errcode.Error // error 4000, listing the denied objects; nil if no named object is denied
+	named   bool           // false if the request is for all objects
 
 	// textIDs makes the fail method report the ids of missing objects and links as strings.
 	// Wazuh does so when it lists or unlinks rules, and clients expect it.
@@ -97,10 +97,10 @@ func permitOne(c *dapi.Call, action string, k *kind, named idList) (objectID, er
 
 // fail adds id to the failed items of r, but only if the request named its objects
 // explicitly.
-func (s selection) fail(r *result.Affected, err *fault.Error, id objectID) {
+func (s selection) fail(r *result.Affected, err *errcode.Error, id objectID) {
 	switch {
 	case !s.named:
-	case s.textIDs && err.Code != fault.ReservedID:
+	case s.textIDs && err.Code != errcode.ReservedID:
 		r.Fail(err, result.TextID(string(id)))
 	default:
 		r.Fail(err, id.failed())

@@ -13,18 +13,18 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // maxPassword is the length of the longest password, in characters.
 const maxPassword = 1000
 
-// CheckPassword returns fault.PasswordLength or fault.WeakPassword if the API doesn't
+// CheckPassword returns errcode.PasswordLength or errcode.WeakPassword if the API doesn't
 // accept text as a new password.
 func CheckPassword(text string) error {
 	length := utf8.RuneCountInString(text)
 	if length < password.MinLength || length > maxPassword {
-		return fault.New(fault.PasswordLength, nil)
+		return errcode.New(errcode.PasswordLength, nil)
 	}
 	has := func(first, last rune) bool {
 		return strings.ContainsFunc(text, func(r rune) bool { return r >= first && r <= last })
@@ -32,7 +32,7 @@ func CheckPassword(text string) error {
 	isSymbol := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	isMixed := has('a', 'z') && has('A', 'Z') && has('0', '9') && strings.ContainsFunc(text, isSymbol)
 	if length < password.MinPassphrase && !isMixed || strings.Contains(text, "\n") {
-		return fault.New(fault.WeakPassword, nil)
+		return errcode.New(errcode.WeakPassword, nil)
 	}
 	return nil
 }
@@ -44,7 +44,7 @@ func (a *API) hashNew(ctx context.Context, text string) (string, error) {
 	}
 	hash, err := a.hasher.Hash(ctx, text)
 	if errors.Is(err, password.ErrBusy) {
-		return "", fault.Wrap(fault.Busy, nil, err)
+		return "", errcode.Wrap(errcode.Busy, nil, err)
 	}
 	return hash, err
 }
@@ -56,14 +56,14 @@ type createUserArgs struct {
 
 func (a *API) createUser(ctx context.Context, _ *dapi.Call, args createUserArgs) (result.Result, error) {
 	if userdb.IsPerson(string(args.Name)) {
-		return nil, fault.New(fault.UserSignsOn, nil)
+		return nil, errcode.New(errcode.UserSignsOn, nil)
 	}
 	hash, err := a.hashNew(ctx, args.Password)
 	if err != nil {
 		return nil, err
 	}
 	r := &result.Affected{AllMsg: "User was successfully created", NoneMsg: "User could not be created"}
-	return a.addOne(ctx, r, users, args.Name, fault.UserNotCreated, func(tx *userdb.Tx) (int, error) {
+	return a.addOne(ctx, r, users, args.Name, errcode.UserNotCreated, func(tx *userdb.Tx) (int, error) {
 		return tx.AddUser(string(args.Name), hash)
 	})
 }
@@ -80,7 +80,7 @@ func (a *API) updateUser(ctx context.Context, c *dapi.Call, args updateUserArgs)
 		return nil, err
 	}
 	if args.Password == nil {
-		return nil, fault.New(fault.EmptyUpdate, nil)
+		return nil, errcode.New(errcode.EmptyUpdate, nil)
 	}
 	hash, err := a.hashNew(ctx, *args.Password)
 	if err != nil {
@@ -90,7 +90,7 @@ func (a *API) updateUser(ctx context.Context, c *dapi.Call, args updateUserArgs)
 	return a.changeOne(ctx, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
 		if name := cmp.Or(args.Caller, c.User); name != "" && id.number() < userdb.FirstID {
 			if caller := tx.Before.User(name); caller == nil || caller.ID >= userdb.FirstID {
-				return 0, fault.New(fault.UserIsProtected, nil)
+				return 0, errcode.New(errcode.UserIsProtected, nil)
 			}
 		}
 		return id.number(), tx.SetPassword(id.number(), hash)
@@ -116,7 +116,7 @@ func (a *API) editRunAs(ctx context.Context, _ *dapi.Call, args runAsArgs) (resu
 		NoneMsg: "The parameter allow_run_as could not be " + state + " for the user",
 	}
 	if !allow && args.Allow != nil && string(args.Allow) != "false" {
-		r.Fail(fault.New(fault.BadRunAs, nil), id.failed())
+		r.Fail(errcode.New(errcode.BadRunAs, nil), id.failed())
 		return r, nil
 	}
 	return a.changeOne(ctx, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
@@ -141,7 +141,7 @@ func (a *API) getMe(ctx context.Context, _ *dapi.Call, args meArgs) (result.Resu
 	r := &result.Affected{AllMsg: "Current user information was returned"}
 	u := s.User(args.Token.User)
 	if u == nil {
-		r.Fail(fault.New(fault.UserAbsent, nil), result.TextID(args.Token.User))
+		r.Fail(errcode.New(errcode.UserAbsent, nil), result.TextID(args.Token.User))
 		return r, nil
 	}
 	type roleJSON struct {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/garbage"
+	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/status"
 )
@@ -44,7 +44,7 @@ type Config struct {
 
 	Auth       Auth
 	Operations Operations
-	Page       http.Handler     // serves the requests that page.Wants accepts; may be nil
+	Page       http.Handler     // serves the requests that webui.Wants accepts; may be nil
 	Input      *httpinput.Input // serves the requests that httpinput.Wants accepts; may be nil
 
 	Audit   *audit.Log // may be nil, like Health and Metrics
@@ -84,7 +84,7 @@ type Limits struct {
 // DefaultLimits returns the limits of a node.
 func DefaultLimits() Limits {
 	return Limits{
-		Connections: 4096, Streams: 100, Requests: 4096, Clients: 1 << 16, HeaderBytes: 32 << 10, BodyBytes: garbage.Fit[int64](128 << 20),
+		Connections: 4096, Streams: 100, Requests: 4096, Clients: 1 << 16, HeaderBytes: 32 << 10, BodyBytes: gctune.Fit[int64](128 << 20),
 		HeaderTime: 10 * time.Second, IdleTime: 2 * time.Minute, StallTime: 15 * time.Second, MinRate: 64 << 10,
 		StopTime: 3 * time.Second, CheckTime: 2 * time.Second,
 	}

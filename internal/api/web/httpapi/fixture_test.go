@@ -28,7 +28,7 @@ import (
 	"testudo/internal/api/contract"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -62,7 +62,7 @@ func (*fakeAuth) CheckToken(_ context.Context, token string, from netip.Addr) (a
 		return auth.Identity{User: user, Address: from}, nil
 	}
 	if token == "no-master" {
-		return auth.Identity{}, fault.New(fault.NotConnected, nil)
+		return auth.Identity{}, errcode.New(errcode.NotConnected, nil)
 	}
 	return auth.Identity{}, auth.ErrToken
 }

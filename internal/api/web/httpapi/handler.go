@@ -17,9 +17,9 @@ import (
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/contract"
-	"testudo/internal/api/page"
 	"testudo/internal/api/web/operation"
-	"testudo/internal/installation/fault"
+	"testudo/internal/api/webui"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/logging"
 )
@@ -64,7 +64,7 @@ func (s *Server) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		c.source = newPacedBody(c, &s.cfg.Limits)
 	}
 	switch path := r.URL.Path; {
-	case s.cfg.Page != nil && page.Wants(r):
+	case s.cfg.Page != nil && webui.Wants(r):
 		s.delegate(c, s.cfg.Page)
 	case s.cfg.Input != nil && httpinput.Wants(r):
 		s.send(c, s.takeLogs(c))
@@ -93,7 +93,7 @@ func (s *Server) delegate(c *call, h http.Handler) {
 	r := c.r.WithContext(c.r.Context()) // copy the request, because net/http needs the original's Body unchanged
 	r.RemoteAddr = netip.AddrPortFrom(c.address, 0).String()
 	if c.source != nil {
-		r.Body = http.MaxBytesReader(c.w, c.source, max(largestForm, page.LargestForm(r)))
+		r.Body = http.MaxBytesReader(c.w, c.source, max(largestForm, webui.LargestForm(r)))
 	}
 	h.ServeHTTP(c.w, r)
 	c.w.flush()
@@ -125,7 +125,7 @@ func (s *Server) answer(c *call) *operation.Answer {
 		tokenErr = s.checkToken(c) // authenticate before checkLimits, because rate limits are per user
 	}
 	if refusal := s.checkLimits(c, tokenErr); refusal != nil {
-		if login && refusal.Code == int(fault.LoginsBlocked) { // it is one more guess
+		if login && refusal.Code == int(errcode.LoginsBlocked) { // it is one more guess
 			user, _, _ := r.BasicAuth()
 			s.cfg.Audit.Record(audit.Entry{
 				User:    fromLatin1(user),
@@ -279,19 +279,19 @@ func (s *Server) checkLimits(c *call, tokenErr error) *operation.Answer {
 		excess, wait = s.rates.users.take(c.who.User)
 	}
 	if excess > 0 {
-		return c.tooMany(fault.New(fault.TooManyRequests, nil), excess, wait)
+		return c.tooMany(errcode.New(errcode.TooManyRequests, nil), excess, wait)
 	}
 	if c.who.User != "" && isEvents(c.r.URL.Path) {
 		if excess, wait = s.rates.events.take(c.who.User); excess > 0 {
 			detail := fmt.Sprintf("For POST /events endpoint the limit is set to %d requests.", eventsPerMinute)
-			return c.tooMany(fault.New(fault.TooManyEvents, detail), excess, wait)
+			return c.tooMany(errcode.New(errcode.TooManyEvents, detail), excess, wait)
 		}
 	}
 	// An operator may share the attacker's address. So valid tokens bypass the block, and a
 	// token that can't be checked without the master gets that error instead.
 	if (errors.Is(tokenErr, errNoToken) || errors.Is(tokenErr, auth.ErrToken)) && s.cfg.Auth.Blocked(c.address) {
 		s.access.message(slog.LevelWarn, "IP blocked due to exceeded number of logins attempts: "+c.address.String())
-		return operation.Problem(fault.New(fault.LoginsBlocked, nil))
+		return operation.Problem(errcode.New(errcode.LoginsBlocked, nil))
 	}
 	if c.r.ContentLength > s.maxBody() {
 		return s.tooLarge(c.r.ContentLength)

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/api/web/apiui"
+	"testudo/internal/api/web/apidocs"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
@@ -65,7 +65,7 @@ func New(ctx context.Context, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{
-		cfg: cfg, ui: apiui.Handler(), cors: newCORS(cfg.Settings.CORS), access: access,
+		cfg: cfg, ui: apidocs.Handler(), cors: newCORS(cfg.Settings.CORS), access: access,
 		conns: newConnections(cfg.Descriptors.Claim("API", descriptors.Medium, cfg.Limits.Connections), cfg.Metrics),
 		rates: newRates(cfg.Settings.Access.Requests, cfg.Limits.Clients),
 	}

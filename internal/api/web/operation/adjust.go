@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -43,11 +43,11 @@ func guardAgentQuery(b *binder, args *result.Object) error {
 	q := unquote(args.Get("q"))
 	switch {
 	case strings.Contains(q, keyField):
-		return fault.New(fault.BadQueryField, keyField)
+		return errcode.New(errcode.BadQueryField, keyField)
 	case strings.Contains(b.params.text("sort"), keyField):
-		return fault.New(fault.BadSortField, keyField)
+		return errcode.New(errcode.BadSortField, keyField)
 	case strings.Contains(string(b.params["fields"]), keyField):
-		return fault.New(fault.BadSelect, keyField)
+		return errcode.New(errcode.BadSelect, keyField)
 	case q == "":
 		return nil
 	}
@@ -69,7 +69,7 @@ func guardAgentChange(b *binder, args *result.Object) error {
 		return err
 	}
 	if m := bareVersion.FindStringSubmatch(q); m != nil {
-		return fault.New(fault.BadQuery, "Wazuh nodes need the whole version. Write 'version!=Wazuh v"+clip(m[1])+"'")
+		return errcode.New(errcode.BadQuery, "Wazuh nodes need the whole version. Write 'version!=Wazuh v"+clip(m[1])+"'")
 	}
 	return guardAgentQuery(b, args)
 }
@@ -161,7 +161,7 @@ var configurations = map[string][]string{
 func checkConfiguration(b *binder, _ *result.Object) error {
 	component := b.params.text("component")
 	if valid := configurations[component]; !slices.Contains(valid, b.params.text("configuration")) {
-		return fault.New(fault.SectionOfOtherDaemon, "Valid configuration values for '"+component+"': "+strings.Join(valid, ", "))
+		return errcode.New(errcode.SectionOfOtherDaemon, "Valid configuration values for '"+component+"': "+strings.Join(valid, ", "))
 	}
 	return nil
 }

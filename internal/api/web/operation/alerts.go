@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Alerts searches the alerts of all nodes. *alertsearch.Service implements it.
@@ -48,7 +48,7 @@ func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context
 			return refuseSearch(refused)
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
-			late := fault.New(fault.APITimeout, nil)
+			late := errcode.New(errcode.APITimeout, nil)
 			late.Remedy = "Add wait_for_complete=true, or search a shorter period."
 			return nil, late
 		}

@@ -6,7 +6,7 @@ import (
 	"io"
 	"net/http"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Content types of answers.
@@ -28,8 +28,8 @@ type Answer struct {
 	size    int // the length of a large body, once it is known
 	release func()
 
-	err      *fault.Error // set if the answer is an error; Do returns it
-	itemCode fault.Code   // the error of the failed items, for the audit log
+	err      *errcode.Error // set if the answer is an error; Do returns it
+	itemCode errcode.Code   // the error of the failed items, for the audit log
 }
 
 // Verbatim returns an answer whose header and body the caller has made.

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func withFailures(o result.Outcome, failures ...result.Failure) result.Outcome {
@@ -28,9 +28,9 @@ func withFailures(o result.Outcome, failures ...result.Failure) result.Outcome {
 
 func TestRun_Answers(t *testing.T) {
 	const noFailures = `"total_failed_items": 0, "failed_items": []`
-	inactive := result.Failure{Err: fault.New(fault.AgentFiltered, nil), IDs: fault.TextIDs("1000", "999", "999")}
-	timedOut := result.Failure{Err: fault.New(fault.APITimeout, testHome+"/tmp/a"), IDs: fault.TextIDs("w2", "10", "9")}
-	numbered := result.Failure{Err: fault.New(fault.APITimeout, nil), IDs: []result.ID{result.NumberID(10), result.NumberID(9)}}
+	inactive := result.Failure{Err: errcode.New(errcode.AgentFiltered, nil), IDs: errcode.TextIDs("1000", "999", "999")}
+	timedOut := result.Failure{Err: errcode.New(errcode.APITimeout, testHome+"/tmp/a"), IDs: errcode.TextIDs("w2", "10", "9")}
+	numbered := result.Failure{Err: errcode.New(errcode.APITimeout, nil), IDs: []result.ID{result.NumberID(10), result.NumberID(9)}}
 	for name, test := range map[string]struct {
 		outcome result.Outcome
 		want    string
@@ -48,7 +48,7 @@ func TestRun_Answers(t *testing.T) {
 		"some failed": {
 			withFailures(affected(`1`), timedOut, inactive),
 			`{"data": {"affected_items": [1], "total_affected_items": 1, "total_failed_items": 5, "failed_items": [` +
-				`{"error": {"code": 1731, "message": "` + fault.AgentFiltered.Text() + `", "remediation": "` + fault.AgentFiltered.Advice() + `"}, "id": ["999", "1000"]}, ` +
+				`{"error": {"code": 1731, "message": "` + errcode.AgentFiltered.Text() + `", "remediation": "` + errcode.AgentFiltered.Advice() + `"}, "id": ["999", "1000"]}, ` +
 				`{"error": {"code": 3021, "message": "Timeout executing API request: tmp/a"}, "id": ["10", "9", "w2"]}]}, "message": "some", "error": 2}`,
 		},
 		"further members": {
@@ -115,30 +115,30 @@ func TestProblem(t *testing.T) {
 	}{
 		{
 			result.Origin{}.Blame(rbac.Denied("agent:id", "001")), 403,
-			`{"title": "Permission Denied", "detail": "Permission denied: Resource type: agent:id", "remediation": "` + fault.PermissionDenied.Advice() +
+			`{"title": "Permission Denied", "detail": "Permission denied: Resource type: agent:id", "remediation": "` + errcode.PermissionDenied.Advice() +
 				`", "dapi_errors": {"unknown-node": {"error": "Permission denied: Resource type: agent:id"}}, "error": 4000}`,
 		},
 		{
-			result.Origin{Node: "m", Readable: true}.Blame(fault.New(fault.APITimeout, "/var/ossec/etc/a\n\nb\n  c")), 500,
+			result.Origin{Node: "m", Readable: true}.Blame(errcode.New(errcode.APITimeout, "/var/ossec/etc/a\n\nb\n  c")), 500,
 			`{"title": "Wazuh Internal Error", "detail": "Timeout executing API request: etc/a. b c", ` +
 				`"dapi_errors": {"m": {"error": "Timeout executing API request: etc/a\n\nb\n  c", "logfile": "WAZUH_HOME/logs/cluster.log"}}, "error": 3021}`,
 		},
-		{fault.New(fault.APITimeout, "'/opt/other/stats/a', /usr/bin/b"), 500, `{"title": "Wazuh Internal Error", "detail": "Timeout executing API request: 'stats/a', /usr/bin/b", "error": 3021}`},
+		{errcode.New(errcode.APITimeout, "'/opt/other/stats/a', /usr/bin/b"), 500, `{"title": "Wazuh Internal Error", "detail": "Timeout executing API request: 'stats/a', /usr/bin/b", "error": 3021}`},
 		{
 			errors.New("open /srv/secret: no such file"), 500,
-			`{"title": "Wazuh Internal Error", "detail": "Wazuh Internal Error", "remediation": "` + fault.Unspecified.Advice() + `", "error": 1000}`,
+			`{"title": "Wazuh Internal Error", "detail": "Wazuh Internal Error", "remediation": "` + errcode.Unspecified.Advice() + `", "error": 1000}`,
 		},
-		{&fault.Error{Code: 1819, Class: fault.ClassBadRequest, Extra: "Too old", CommandError: true}, 400, `{"title": "Bad Request", "detail": "Too old", "error": 1819}`},
+		{&errcode.Error{Code: 1819, Class: errcode.ClassBadRequest, Extra: "Too old", CommandError: true}, 400, `{"title": "Bad Request", "detail": "Too old", "error": 1819}`},
 	} {
 		a := Problem(test.err)
 		if got := string(a.Bytes()); a.Status != test.status || got != test.want+"\n" || a.ContentType != typeProblem {
 			t.Errorf("status %d\n got %swant %s", a.Status, got, test.want)
 		}
 	}
-	for code, status := range map[fault.Code]int{
-		fault.GroupAbsent: 404, fault.ContentType: 406, fault.Busy: 429, fault.NotConnected: 500, fault.MasterChanged: 503, fault.NotReplicated: 503,
+	for code, status := range map[errcode.Code]int{
+		errcode.GroupAbsent: 404, errcode.ContentType: 406, errcode.Busy: 429, errcode.NotConnected: 500, errcode.MasterChanged: 503, errcode.NotReplicated: 503,
 	} {
-		if a := Problem(fault.New(code, nil)); a.Status != status || a.Code != int(code) {
+		if a := Problem(errcode.New(code, nil)); a.Status != status || a.Code != int(code) {
 			t.Errorf("error %d has the status %d", a.Code, a.Status)
 		}
 	}
@@ -196,7 +196,7 @@ func TestDo(t *testing.T) {
 	c := newFakeCluster()
 	c.outcomes["get_agents"] = affected(`{"id": "001"}`)
 	c.outcomes["get_rule_file"] = plain(`{"message": "<group/>"}`)
-	c.outcomes["restart"] = result.Outcome{Err: fault.New(fault.ExecQueueMissing, testHome+"/queue/a")}
+	c.outcomes["restart"] = result.Outcome{Err: errcode.New(errcode.ExecQueueMissing, testHome+"/queue/a")}
 	var list struct {
 		Data struct {
 			Items []struct{ ID string } `json:"affected_items"`
@@ -218,7 +218,7 @@ func TestDo(t *testing.T) {
 		"POST /security/user/authenticate": "There is no such operation",
 	} {
 		method, target, _ := strings.Cut(request, " ")
-		if e, ok := errors.AsType[*fault.Error](c.Do(t.Context(), admin, method, target, nil, nil)); !ok || e.Message() != want {
+		if e, ok := errors.AsType[*errcode.Error](c.Do(t.Context(), admin, method, target, nil, nil)); !ok || e.Message() != want {
 			t.Errorf("%s: %v", request, e)
 		}
 	}
@@ -237,7 +237,7 @@ func TestAnswer_CountsAgainstMemoryUntilDone(t *testing.T) {
 	ask := func() *Answer { return c.ask(t, admin, "GET /agents/summary/os", "") }
 
 	var open []*Answer
-	for a := ask(); a.Code != int(fault.Busy); a = ask() {
+	for a := ask(); a.Code != int(errcode.Busy); a = ask() {
 		if open = append(open, a); len(open) > 10 {
 			t.Fatal("unwritten answers aren't limited")
 		}

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/inbox"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // record is the audit entry of a change that is under way.
@@ -38,7 +38,7 @@ func (r *Runner) beginAudit(ctx context.Context, q *request) (_ context.Context,
 	entry := audit.Entry{User: q.who.User, Address: q.who.Address, Change: q.change()}
 	if entry.Change == noChange {
 		return ctx, func(a *Answer) {
-			isDenied := a.Status == http.StatusForbidden || a.itemCode == fault.PermissionDenied
+			isDenied := a.Status == http.StatusForbidden || a.itemCode == errcode.PermissionDenied
 			isLogin := q.op.Credentials == contract.Basic
 			if mayWrite(q.op) || isDenied && !isLogin {
 				entry.Action = q.op.String()
@@ -116,19 +116,19 @@ func (c *record) note(o result.Outcome) {
 }
 
 // lostAnswers lists the errors after which the change may still have been made.
-var lostAnswers = []fault.Code{
-	fault.APITimeout,
-	fault.RequestTimeout,
-	fault.NotConnected,
-	fault.NotReplicated,
-	fault.MasterChanged,
+var lostAnswers = []errcode.Code{
+	errcode.APITimeout,
+	errcode.RequestTimeout,
+	errcode.NotConnected,
+	errcode.NotReplicated,
+	errcode.MasterChanged,
 }
 
-func (c *record) noteError(err *fault.Error) {
+func (c *record) noteError(err *errcode.Error) {
 	c.Code = int(err.Code)
-	isInterrupted := err.Code == fault.Unspecified && err.Class != fault.ClassBadRequest
+	isInterrupted := err.Code == errcode.Unspecified && err.Class != errcode.ClassBadRequest
 	switch {
-	case err.Code == fault.PermissionDenied:
+	case err.Code == errcode.PermissionDenied:
 		c.Outcome = audit.Denied
 	case isInterrupted, slices.Contains(lostAnswers, err.Code):
 		c.Outcome = audit.Unknown

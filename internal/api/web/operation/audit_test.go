@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/sample"
@@ -82,13 +82,13 @@ func TestEachOperationIsRecordedOrDeclaredAsReading(t *testing.T) {
 
 func TestRun_Audit(t *testing.T) {
 	c, _, take := newAudited(t)
-	refusal := result.Failure{Err: denied.Err, IDs: fault.TextIDs("002")}
+	refusal := result.Failure{Err: denied.Err, IDs: errcode.TextIDs("002")}
 	c.outcomes["get_policies"] = denied
 	c.outcomes["get_agents"] = withFailures(affected(`{"name": "web-1"}`), refusal)
 	c.outcomes["assign_agents_to_group"] = withFailures(affected(`"001"`), refusal)
 	c.outcomes["restart_agents"] = withFailures(affected(), refusal)
 	c.outcomes["create_user"] = affected(`{"username": "analyst-1"}`)
-	c.outcomes["add_agent"] = result.Outcome{Err: fault.New(fault.APITimeout, nil)}
+	c.outcomes["add_agent"] = result.Outcome{Err: errcode.New(errcode.APITimeout, nil)}
 	c.outcomes["make_change"] = result.Outcome{Result: &result.Plain{Body: []byte(`{"data": "{\"nodes\":[{\"failure\":\"down\"}]}"}`)}}
 	command := func(name, request string) string {
 		return "POST /commands/" + name + "?request=" + url.QueryEscape(request)
@@ -120,7 +120,7 @@ func TestRun_Audit(t *testing.T) {
 
 func TestRun_RecordsNewAdministrators(t *testing.T) {
 	c, _, take := newAudited(t)
-	slow := result.Outcome{Err: fault.New(fault.APITimeout, nil)}
+	slow := result.Outcome{Err: errcode.New(errcode.APITimeout, nil)}
 	const rule = `{"rule": {"FIND": {"a": "b"}}}`
 	const policy = `{"name": "own", "policy": {"actions": ["security:update"], "resources": ["*:*:*"], "effect": "allow"}}`
 	managing, denying := affected(policy), affected(strings.Replace(policy, "allow", "deny", 1))

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/query"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -188,7 +188,7 @@ func enclose(q string) (string, error) {
 	}
 	for _, c := range parsed.Clauses() {
 		if !plainValue.MatchString(c.Value) {
-			return "", fault.New(fault.BadQuery, "a query with a comma can't have the value "+clip(c.Value))
+			return "", errcode.New(errcode.BadQuery, "a query with a comma can't have the value "+clip(c.Value))
 		}
 	}
 	return "(" + q + ")", nil

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 var denied = result.Outcome{Err: rbac.Denied("*:*")}
@@ -143,9 +143,9 @@ func TestRevokeTokens(t *testing.T) {
 		t.Errorf("the revocation has the permissions %s", p.JSON())
 	}
 
-	c.outcomes["revoke_tokens"] = result.Outcome{Err: fault.New(fault.APITimeout, nil)}
+	c.outcomes["revoke_tokens"] = result.Outcome{Err: errcode.New(errcode.APITimeout, nil)}
 	for _, request := range []string{"PUT /security/user/revoke", "DELETE /security/config"} {
-		if a := c.ask(t, admin, request, ""); a.Code != int(fault.APITimeout) {
+		if a := c.ask(t, admin, request, ""); a.Code != int(errcode.APITimeout) {
 			t.Errorf("%s hides a failed revocation: %s", request, a.Bytes())
 		}
 	}
@@ -154,7 +154,7 @@ func TestRevokeTokens(t *testing.T) {
 func TestRun_StaleIdentityChangesNothing(t *testing.T) {
 	c, stale := newFakeCluster(), admin
 	stale.Stale = true
-	if a := c.ask(t, stale, "PUT /manager/restart", ""); a.Code != int(fault.NotConnected) || len(c.requests) > 0 {
+	if a := c.ask(t, stale, "PUT /manager/restart", ""); a.Code != int(errcode.NotConnected) || len(c.requests) > 0 {
 		t.Errorf("%s", a.Bytes())
 	}
 	if a := c.ask(t, stale, "GET /manager/status", ""); a.Status != http.StatusOK {

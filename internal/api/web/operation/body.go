@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -18,7 +18,7 @@ import (
 // operation takes no body.
 func (c checker) body(want *contract.Body, body []byte) (result.Object, error) {
 	if !utf8.Valid(body) {
-		return nil, fault.New(fault.NotUTF8, nil)
+		return nil, errcode.New(errcode.NotUTF8, nil)
 	}
 	if want == nil || want.Type != contract.Object {
 		return nil, nil
@@ -47,7 +47,7 @@ func checkContentType(want *contract.Body, header string) error {
 	given, _, _ := strings.Cut(header, ";")
 	given = cmp.Or(strings.TrimSpace(given), "application/octet-stream")
 	if !strings.EqualFold(given, want.ContentType) {
-		return fault.New(fault.ContentType, "send "+want.ContentType)
+		return errcode.New(errcode.ContentType, "send "+want.ContentType)
 	}
 	return nil
 }
@@ -60,9 +60,9 @@ func checkUpload(want *contract.Body, body []byte) error {
 	case want.ContentType == "application/xml":
 		// For an empty group configuration, return a database error's number, as Wazuh
 		// does.
-		return &fault.Error{Code: fault.DatabaseRead, Class: fault.ClassBadRequest, Extra: fault.EmptyUpload.Text(), CommandError: true}
+		return &errcode.Error{Code: errcode.DatabaseRead, Class: errcode.ClassBadRequest, Extra: errcode.EmptyUpload.Text(), CommandError: true}
 	}
-	return fault.New(fault.EmptyUpload, nil)
+	return errcode.New(errcode.EmptyUpload, nil)
 }
 
 // checkKnown returns an error if the object has members that the schema doesn't list.

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // prepare returns the distributed request for a call. first is the value for an argument
@@ -62,7 +62,7 @@ func (r *Runner) nodesFor(ctx context.Context, call *contract.Call) ([]string, e
 		if call.StandaloneType != "" || slices.ContainsFunc(call.Arguments, func(a contract.Argument) bool { return a.ClusterOnly }) {
 			return nil, nil
 		}
-		return nil, fault.New(fault.NotRunningAPI, nil)
+		return nil, errcode.New(errcode.NotRunningAPI, nil)
 	case kind == dapi.LocalAny:
 		return []string{r.cfg.Node}, nil
 	case kind == dapi.LocalMaster && r.isWorker() && r.cfg.TestudoMaster():

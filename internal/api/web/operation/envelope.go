@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
 )
@@ -92,7 +92,7 @@ func (r *Runner) renderAffected(res *result.Affected, pretty bool) *Answer {
 		p.print(tail)
 	})
 	for _, f := range failures {
-		if a.itemCode == 0 || f.Err.Code == fault.PermissionDenied {
+		if a.itemCode == 0 || f.Err.Code == errcode.PermissionDenied {
 			a.itemCode = f.Err.Code
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions/fleetapi"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // maxExports limits the CSV files that a node holds in memory at once.
@@ -27,7 +27,7 @@ func (r *Runner) askFleet(ctx context.Context, q *request) (*Answer, error) {
 	release := func() { r.exports.Add(-1) }
 	if r.exports.Add(1) > maxExports {
 		release()
-		return nil, fault.New(fault.Busy, "exports")
+		return nil, errcode.New(errcode.Busy, "exports")
 	}
 	file, err := r.exportFleet(ctx, q)
 	if err != nil {
@@ -44,7 +44,7 @@ func (r *Runner) exportFleet(ctx context.Context, q *request) ([]byte, error) {
 	}
 	var query fleetapi.Query
 	if err := json.Unmarshal(first.Args.JSON(), &query); err != nil {
-		return nil, fault.New(fault.InvalidQuestion, "a number is too large")
+		return nil, errcode.New(errcode.InvalidQuestion, "a number is too large")
 	}
 	askPage := func(ctx context.Context, _ string, args json.RawMessage) (_ json.RawMessage, err error) {
 		next := *first

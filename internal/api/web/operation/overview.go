@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -29,7 +29,7 @@ func (r *Runner) overview(ctx context.Context, q *request) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if whole := r.send(ctx, request); !fault.Has(whole.err, fault.NotInRelease) {
+	if whole := r.send(ctx, request); !errcode.Has(whole.err, errcode.NotInRelease) {
 		return r.answer(q, whole)
 	}
 	var data result.Object

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/sorted"
@@ -31,18 +31,18 @@ func Refusal(status int, detail string) *Answer {
 	return Problem(&refusal{status, http.StatusText(status), detail})
 }
 
-// Problem returns the error answer for err. An error that isn't a *fault.Error becomes
+// Problem returns the error answer for err. An error that isn't a *errcode.Error becomes
 // error 1000 without its text, which may hold details that a client must not see.
 func Problem(err error) *Answer { return problem(err, pathCutter{}) }
 
 func problem(err error, paths pathCutter) *Answer {
 	if r, ok := errors.AsType[*refusal](err); ok {
-		e := &fault.Error{Class: fault.ClassBadRequest, Title: r.title, Extra: r.detail, Err: r}
+		e := &errcode.Error{Class: errcode.ClassBadRequest, Title: r.title, Extra: r.detail, Err: r}
 		return &Answer{Status: r.status, ContentType: typeProblem, body: append(problemHead(r.title, r.detail), "}\n"...), err: e}
 	}
-	e, ok := fault.As(err)
+	e, ok := errcode.As(err)
 	if !ok {
-		e = fault.Wrap(fault.Unspecified, nil, err)
+		e = errcode.Wrap(errcode.Unspecified, nil, err)
 	}
 	if extra, ok := e.Extra.(string); ok { // shorten the paths in the error value too, because Runner.Do returns it
 		relative := *e
@@ -70,7 +70,7 @@ func problemHead(title, detail string) []byte {
 
 // message returns the text of an error. If another daemon has reported the error, message
 // returns only that daemon's text.
-func message(e *fault.Error) string {
+func message(e *errcode.Error) string {
 	if text, ok := e.Extra.(string); ok && e.CommandError {
 		return text
 	}
@@ -78,7 +78,7 @@ func message(e *fault.Error) string {
 }
 
 // appendRemedy appends the member "remediation" if there is advice for the error.
-func appendRemedy(b []byte, e *fault.Error, paths pathCutter) []byte {
+func appendRemedy(b []byte, e *errcode.Error, paths pathCutter) []byte {
 	extra, _ := e.Remedy.(string)
 	text := strings.TrimSpace(e.Code.Advice() + " " + extra)
 	if text == "" {
@@ -106,11 +106,11 @@ func appendNodeErrors(b []byte, nodes map[string]any, paths pathCutter) []byte {
 	return append(b, '}')
 }
 
-func statusOf(e *fault.Error) int {
-	if e.Code == fault.MasterChanged || e.Code == fault.NotReplicated || e.Code == fault.MasterNeeded {
+func statusOf(e *errcode.Error) int {
+	if e.Code == errcode.MasterChanged || e.Code == errcode.NotReplicated || e.Code == errcode.MasterNeeded {
 		return http.StatusServiceUnavailable
 	}
-	if e.Code == fault.FileChanged {
+	if e.Code == errcode.FileChanged {
 		return http.StatusConflict
 	}
 	class := e.Class
@@ -118,15 +118,15 @@ func statusOf(e *fault.Error) int {
 		class = e.Code.Class()
 	}
 	switch class {
-	case fault.ClassBadRequest:
+	case errcode.ClassBadRequest:
 		return http.StatusBadRequest
-	case fault.ClassPermission:
+	case errcode.ClassPermission:
 		return http.StatusForbidden
-	case fault.ClassNotFound:
+	case errcode.ClassNotFound:
 		return http.StatusNotFound
-	case fault.ClassNotAcceptable:
+	case errcode.ClassNotAcceptable:
 		return http.StatusNotAcceptable
-	case fault.ClassTooMany:
+	case errcode.ClassTooMany:
 		return http.StatusTooManyRequests
 	}
 	return http.StatusInternalServerError

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/logging"
 )
 
@@ -39,7 +39,7 @@ type Config struct {
 	Home    string // absolute path of the node's home directory
 	Cluster bool   // the cluster is enabled
 
-	Release *release.Current // the version that the node presents; may be nil
+	Release *wazuhversion.Current // the version that the node presents; may be nil
 
 	// Nodes returns the names of the master and the connected workers. It is only called
 	// if Cluster is set.
@@ -102,7 +102,7 @@ func (r *Runner) Run(ctx context.Context, who auth.Identity, op *contract.Operat
 	ctx, endAudit := r.beginAudit(ctx, q)
 	a, err := r.run(ctx, q)
 	switch {
-	case fault.Has(err, fault.TokenRefused): // the token has ended since this node checked it
+	case errcode.Has(err, errcode.TokenRefused): // the token has ended since this node checked it
 		a = Refusal(http.StatusUnauthorized, "Invalid token")
 	case err != nil:
 		a = r.fail(op, err)
@@ -139,9 +139,9 @@ func (r *Runner) check(op *contract.Operation, in Input) (q *request, err error)
 func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 	switch {
 	case q.op.Experimental && !r.cfg.Experimental:
-		return nil, fault.New(fault.Experimental, nil)
+		return nil, errcode.New(errcode.Experimental, nil)
 	case q.who.Stale && (q.op.Method != http.MethodGet || q.op.Path == "/agents/uninstall"): // an unconfirmed token may have been revoked, so allow only reads
-		return nil, fault.New(fault.NotConnected, nil)
+		return nil, errcode.New(errcode.NotConnected, nil)
 	}
 	if special := specials[q.op.String()]; special != nil {
 		return special(r, ctx, q)
@@ -158,7 +158,7 @@ func (r *Runner) run(ctx context.Context, q *request) (*Answer, error) {
 // fail converts an operation's error into an answer. It logs errors that have no error
 // code, because the answer doesn't show their text.
 func (r *Runner) fail(op *contract.Operation, err error) *Answer {
-	_, numbered := fault.As(err)
+	_, numbered := errcode.As(err)
 	if _, refused := errors.AsType[*refusal](err); !numbered && !refused && !errors.Is(err, context.Canceled) {
 		r.failures.Log(r.cfg.Log, slog.LevelError, "An API request failed: "+logging.Quote(err.Error()), slog.String("operation", op.String()))
 	}
@@ -175,7 +175,7 @@ func deprecationHeader(op *contract.Operation) http.Header {
 
 // Do is like Run, for callers in this process. target is an escaped path with its query. Do
 // decodes the JSON answer into v, or stores the body as it is if v is a *string or a
-// *[]byte. v may be nil. An error answer is returned as a *fault.Error, whose Code is 0 if
+// *[]byte. v may be nil. An error answer is returned as a *errcode.Error, whose Code is 0 if
 // the request violates the contract. Do refuses the logins, as it checks no password.
 func (r *Runner) Do(ctx context.Context, who auth.Identity, method, target string, body []byte, v any) error {
 	escaped, rawQuery, _ := strings.Cut(target, "?")
@@ -195,7 +195,7 @@ func (r *Runner) Do(ctx context.Context, who auth.Identity, method, target strin
 		return a.err
 	}
 	if err := a.decode(v); err != nil {
-		return fault.Wrap(fault.Unspecified, nil, fmt.Errorf("decode the answer of %s: %w", op, err))
+		return errcode.Wrap(errcode.Unspecified, nil, fmt.Errorf("decode the answer of %s: %w", op, err))
 	}
 	return nil
 }

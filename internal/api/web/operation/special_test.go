@@ -5,14 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 func TestInfo_FollowsTheRelease(t *testing.T) {
-	presented := new(release.Current)
+	presented := new(wazuhversion.Current)
 	c := newFakeCluster(func(cfg *Config) { cfg.Release = presented })
 	for version, revision := range map[string]string{"4.7.5": "40720", "4.9.2": "40921", "4.9.9": "40909", "4.14.7": `"rc1"`} {
-		r, _ := release.Parse(version)
+		r, _ := wazuhversion.Parse(version)
 		presented.Set(r)
 		if got := string(c.ask(t, admin, "GET /", "").Bytes()); !strings.Contains(got, `"api_version": "`+version+`", "revision": `+revision+",") {
 			t.Errorf("%s: %s", version, got)

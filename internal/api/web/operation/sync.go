@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/functions"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -32,8 +32,8 @@ func (r *Runner) runAndWait(ctx context.Context, q *request) (*Answer, error) {
 	}
 	for _, node := range nodes {
 		if node.Status != functions.Synchronised {
-			list.Fail(fault.New(fault.NotSynchronised, nil), fault.TextID(node.Name))
-			list.SomeMsg = fault.NotSynchronised.Text()
+			list.Fail(errcode.New(errcode.NotSynchronised, nil), errcode.TextID(node.Name))
+			list.SomeMsg = errcode.NotSynchronised.Text()
 		}
 	}
 	if err := list.Extra.Set("nodes", nodes); err != nil {
@@ -79,7 +79,7 @@ func (r *Runner) await(ctx context.Context, q *request, paths []string) []functi
 	_ = request.Args.Set("paths", paths) // encoding strings can't fail
 	answer := r.send(ctx, request)
 	if answer.err != nil {
-		return unknown(r.paths.cut(message(fault.From(answer.err))))
+		return unknown(r.paths.cut(message(errcode.From(answer.err))))
 	}
 	defer answer.Done()
 	list, ok := answer.Result.(*result.Affected)
@@ -106,7 +106,7 @@ func renderMessageWithNodes(res *result.Plain, nodes []functions.Arrival, pretty
 	for _, node := range nodes {
 		if node.Status != functions.Synchronised {
 			code = someFailed
-			set(&body, "message", quote(fault.NotSynchronised.Text()))
+			set(&body, "message", quote(errcode.NotSynchronised.Text()))
 		}
 	}
 	if err := body.Set("data", map[string]any{"nodes": nodes}); err != nil {

@@ -4,16 +4,16 @@ import (
 	"context"
 	"encoding/json"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Worker is a worker's end.
 type Worker struct {
 	Answer Answer
 
-	calls rollcall.Worker
+	calls fanout.Worker
 }
 
 // Offer implements member.Exchange.
@@ -27,7 +27,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 func (w *Worker) Ask(ctx context.Context, q Question) (roll Roll, err error) {
 	s := w.calls.Master()
 	if s == nil {
-		return roll, fault.New(fault.NotConnected, nil)
+		return roll, errcode.New(errcode.NotConnected, nil)
 	}
 	if !s.PeerHas(feature) {
 		return roll, nil

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
-	"testudo/internal/platform/sums"
+	"testudo/internal/platform/bucketsum"
 )
 
 // Cluster commands for sending changed group assignments, and for sending all of them
@@ -104,7 +104,7 @@ type Sink interface {
 type Summer interface {
 	// CheckMemberships makes the sums valid after another program has changed the database.
 	CheckMemberships(ctx context.Context) error
-	MembershipSums() *sums.Table
+	MembershipSums() *bucketsum.Table
 	MarkGroupsSent(ctx context.Context) (marked bool, err error)
 }
 

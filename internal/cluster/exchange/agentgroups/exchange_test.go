@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -363,7 +363,7 @@ func TestWorker_InvalidStrings(t *testing.T) {
 		if dst.groups.hash() == "" {
 			t.Error("the good chunk is not stored")
 		}
-		dst.err = fault.New(fault.DatabaseUnreachable, nil)
+		dst.err = errcode.New(errcode.DatabaseUnreachable, nil)
 		if err := sendMessage(t, master, cmdChanges, string(chunks.Encode(setCommand, payload, [][]byte{[]byte(`[{"data":[{"id":1,"groups":["a"]}]}]`)}))); err != nil {
 			t.Error(err)
 		}

@@ -14,9 +14,9 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/membership"
+	"testudo/internal/platform/bucketsum"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/sums"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -224,7 +224,7 @@ func (c *workerLink) repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	theirs, err := sums.Decode(reply)
+	theirs, err := bucketsum.Decode(reply)
 	if err != nil {
 		return err
 	}

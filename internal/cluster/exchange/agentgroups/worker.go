@@ -14,7 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -263,7 +263,7 @@ func (c *masterLink) explain(ctx context.Context, log *slog.Logger, began time.T
 func (c *masterLink) recalculate(ctx context.Context, log *slog.Logger, _ chunks.Result) {
 	log.Debug("Recalculating agent-group hash.")
 	if err := c.w.sink.RecalculateGroupHashes(ctx); err != nil && ctx.Err() == nil {
-		f := fault.From(err)
+		f := errcode.From(err)
 		log.Warn(fmt.Sprintf("Error %d executing recalculate agent-group hash command: %s", f.Code, logging.Quote(f.Message())))
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -51,7 +51,7 @@ func TestExchange_AllAgentsReachTheMaster(t *testing.T) {
 func TestExchange_AllAreNotMarked(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(3), newSink()
-		src.refuses = fault.New(fault.DatabaseRefused, "no statements that write")
+		src.refuses = errcode.New(errcode.DatabaseRefused, "no statements that write")
 		w := NewWorker(WorkerConfig{Node: "w1"}, src)
 		_, worker, _ := pairtest.Connect(t, "w1", false, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 		pairtest.Quiet(25 * time.Second)
@@ -102,7 +102,7 @@ func TestExchange_PartlyStored(t *testing.T) {
 func TestExchange_DatabaseOfTheMasterIsAway(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		src, dst := newSource(10), newSink()
-		dst.bad = func(state) error { return fault.New(fault.DatabaseUnreachable, "Could not connect to wdb socket") }
+		dst.bad = func(state) error { return errcode.New(errcode.DatabaseUnreachable, "Could not connect to wdb socket") }
 		w := NewWorker(WorkerConfig{Node: "w1"}, src)
 		master, worker, _ := pairtest.Connect(t, "w1", true, pairtest.Of(NewMaster(MasterConfig{}, dst).Offer), pairtest.Of(w.Offer))
 		pairtest.Quiet(15 * time.Second)

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -50,7 +50,7 @@ func (c *masterLink) unknownAtMaster(ctx context.Context, log *slog.Logger, list
 	for ids := range slices.Chunk(doubtful, agentreport.LookupBatch) {
 		found, err := c.lookUp(ctx, ids)
 		if err != nil {
-			if ctx.Err() == nil && !fault.Has(err, fault.NotConnected) {
+			if ctx.Err() == nil && !errcode.Has(err, errcode.NotConnected) {
 				c.w.unchecked.Fail(log, slog.LevelWarn, "Can't ask the master's database which agents it has; their states are sent again until it answers.",
 					slog.String("error", logging.Cut(err.Error())))
 			}

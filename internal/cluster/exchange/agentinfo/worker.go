@@ -13,7 +13,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -177,12 +177,12 @@ func (c *masterLink) round(ctx context.Context) {
 // returns true and is called again in the next exchange.
 func (c *masterLink) markAll(ctx context.Context, log *slog.Logger) bool {
 	err := c.w.src.ReportAll(ctx, c.w.cfg.Node)
-	refused, ok := errors.AsType[*fault.Error](err)
+	refused, ok := errors.AsType[*errcode.Error](err)
 	switch {
 	case err == nil:
 		c.allMarked = true
 		c.w.unmarked.Recovered(log, "Marking all agents for synchronisation works again.")
-	case ok && refused.Code == fault.DatabaseRefused:
+	case ok && refused.Code == errcode.DatabaseRefused:
 		c.w.unmarked.Fail(log, slog.LevelWarn, "Can't mark all agents for synchronisation; the master only gets agents that change.", slog.String("error", logging.Cut(err.Error())))
 	default:
 		c.sourceFailed(ctx, log, err)

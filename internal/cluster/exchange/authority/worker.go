@@ -15,7 +15,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -164,7 +164,7 @@ func (w *Worker) MasterName() string {
 func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	switch s := w.master.Load(); {
 	case s == nil:
-		return nil, fault.New(fault.NotConnected, nil)
+		return nil, errcode.New(errcode.NotConnected, nil)
 	case !s.PeerHas(feature):
 		return nil, errors.New("the master runs Wazuh or an older Testudo, which have no identities; upgrade it, and run the command there")
 	default:

@@ -5,7 +5,7 @@
 package balance
 
 import (
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -13,7 +13,7 @@ import (
 var Command = operator.Command[Request, Report]{Name: "t_balance", OnWorker: operator.Relayed}
 
 // The master sends a worker an Order, and gets its State.
-var protocol = rollcall.Protocol{Feature: "balance", Command: Command.Name, NodeCommand: "t_agents"}
+var protocol = fanout.Protocol{Feature: "balance", Command: Command.Name, NodeCommand: "t_agents"}
 
 // Request asks for the state of all connected nodes.
 type Request struct {

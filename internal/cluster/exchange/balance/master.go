@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
@@ -33,7 +33,7 @@ type MasterConfig struct {
 // Master is the master's end of the exchange.
 type Master struct {
 	cfg      MasterConfig
-	calls    rollcall.Master
+	calls    fanout.Master
 	draining sync.Mutex    // lets one request at a time decide on a drain
 	wake     chan struct{} // wakes Run
 
@@ -56,7 +56,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		isForOtherNode := r.Node != "" && r.Node != s.Name()
 		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || isForOtherNode) {
-			return Report{}, fault.RunOnMaster(m.cfg.Name)
+			return Report{}, errcode.RunOnMaster(m.cfg.Name)
 		}
 		return m.Handle(ctx, r)
 	}))

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
 )
 
@@ -13,13 +13,13 @@ import (
 type Worker struct {
 	Name  string
 	Node  Node
-	calls rollcall.Worker
+	calls fanout.Worker
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	return w.calls.Offer(protocol, s, mux, func(payload []byte) ([]byte, error) {
-		order, err := rollcall.Parse[Order](payload)
+		order, err := fanout.Parse[Order](payload)
 		if err != nil {
 			return nil, err
 		}
@@ -35,7 +35,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 		return w.calls.Relay(ctx, protocol, payload)
 	}
 	var order Order
-	switch r, err := rollcall.Parse[Request](payload); {
+	switch r, err := fanout.Parse[Request](payload); {
 	case err != nil:
 		return nil, err
 	case r.Rebalance, r.Node != "" && r.Node != w.Name:

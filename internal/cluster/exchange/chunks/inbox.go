@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
 )
@@ -156,20 +156,20 @@ func (j job) run(ctx context.Context, s *session.Session) {
 // do decodes the upload and stores its chunks. If nothing could be stored, report is
 // the error text for the peer, in Wazuh's wording.
 func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Result, report string) {
-	fail := func(code fault.Code, format string, args ...any) string {
+	fail := func(code errcode.Code, format string, args ...any) string {
 		report := fmt.Sprintf(format, args...)
-		log.Error(logging.Quote(fault.New(code, report).Error()))
+		log.Error(logging.Quote(errcode.New(code, report).Error()))
 		return report
 	}
 	if j.err != nil {
-		return nil, r, fail(fault.StringAbsent, "error while trying to access string under task_id b'%s'.", logging.Quote(j.id))
+		return nil, r, fail(errcode.StringAbsent, "error while trying to access string under task_id b'%s'.", logging.Quote(j.id))
 	}
 	str, err := Decode(j.data)
 	if err == nil && str.Object != nil && j.kind.StoreObject == nil {
 		err = errors.New("'chunks' is not a list")
 	}
 	if err != nil {
-		return nil, r, fail(fault.NotJSON, "error while trying to load JSON: %v", err)
+		return nil, r, fail(errcode.NotJSON, "error while trying to load JSON: %v", err)
 	}
 	if str.Command != j.kind.Command {
 		log.Warn("The peer sent an unexpected database command; using ours instead.", "theirs", logging.Cut(str.Command))
@@ -180,7 +180,7 @@ func (j job) do(ctx context.Context, log *slog.Logger) (chunks [][]byte, r Resul
 		r, err = j.kind.Store(ctx, log, str.Chunks)
 	}
 	if err != nil {
-		return nil, r, fail(fault.Chunks, "error processing %s chunks in process pool: %v", j.kind.Name, err)
+		return nil, r, fail(errcode.Chunks, "error processing %s chunks in process pool: %v", j.kind.Name, err)
 	}
 	return str.Chunks, r, ""
 }
@@ -212,7 +212,7 @@ func Store(ctx context.Context, log *slog.Logger, what string, chunks [][]byte, 
 			}
 			r.Took = time.Since(began)
 			return r, nil
-		case i == 0 && fault.Has(err, fault.DatabaseUnreachable):
+		case i == 0 && errcode.Has(err, errcode.DatabaseUnreachable):
 			return r, err
 		}
 		text := errorText(err)
@@ -231,8 +231,8 @@ func errorText(err error) string {
 	if errors.As(err, &syntax) || errors.Is(err, errNoData) {
 		return err.Error()
 	}
-	if numbered, ok := errors.AsType[*fault.Error](err); ok {
+	if numbered, ok := errors.AsType[*errcode.Error](err); ok {
 		return numbered.Error()
 	}
-	return fault.New(fault.DatabaseRefused, err.Error()).Error()
+	return errcode.New(errcode.DatabaseRefused, err.Error()).Error()
 }

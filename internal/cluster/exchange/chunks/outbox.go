@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -50,7 +50,7 @@ type Sent struct {
 }
 
 // Send uploads text, an encoded chunk list, and announces it with o.Command. If the
-// peer rejects the upload, the error is fault.ErrorResponse with Wazuh's wording.
+// peer rejects the upload, the error is errcode.ErrorResponse with Wazuh's wording.
 func (o *Outbox) Send(ctx context.Context, s *session.Session, text []byte) (*Sent, error) {
 	return o.SendAs(ctx, s, o.Command, text)
 }
@@ -63,8 +63,8 @@ func (o *Outbox) SendAs(ctx context.Context, s *session.Session, command string,
 		if errors.Is(err, session.ErrClosed) || ctx.Err() != nil {
 			return nil, err
 		}
-		return nil, fault.Wrap(fault.ErrorResponse,
-			"String with agents information could not be sent to the master node: b'"+logging.Quote(fault.From(err).Error())+"'", err)
+		return nil, errcode.Wrap(errcode.ErrorResponse,
+			"String with agents information could not be sent to the master node: b'"+logging.Quote(errcode.From(err).Error())+"'", err)
 	}
 	sent := &Sent{id: id, began: began, done: make(chan struct{})}
 	o.mu.Lock()

@@ -5,7 +5,7 @@ package drops
 import (
 	"context"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -13,7 +13,7 @@ import (
 var Command = operator.Command[Request, Survey]{Name: "t_lossy", OnWorker: operator.Relayed}
 
 // The master asks a worker for its Sample.
-var protocol = rollcall.Protocol{Feature: "drops", Command: Command.Name, NodeCommand: "t_sample"}
+var protocol = fanout.Protocol{Feature: "drops", Command: Command.Name, NodeCommand: "t_sample"}
 
 // reportCommand carries a Report from a worker to the master.
 const reportCommand = "t_dropped"

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/sorted"
@@ -19,12 +19,12 @@ type Master struct {
 	Sample Sampler
 	Book   *Book
 
-	calls rollcall.Master
+	calls fanout.Master
 }
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	rollcall.HandleSlow(mux, reportCommand, maxReportBytes, func(ctx context.Context, payload []byte) ([]byte, error) {
+	fanout.HandleSlow(mux, reportCommand, maxReportBytes, func(ctx context.Context, payload []byte) ([]byte, error) {
 		var r Report
 		if err := json.Unmarshal(payload, &r); err != nil {
 			return nil, fmt.Errorf("read the report: %w", err)

@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Worker is a worker's end of the exchange.
@@ -16,13 +16,13 @@ type Worker struct {
 	Sample Sampler
 	Book   *Book // used under a master that keeps none
 
-	calls rollcall.Worker
+	calls fanout.Worker
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
-	rollcall.HandleSlow(mux, protocol.NodeCommand, rollcall.MaxRequest, func(ctx context.Context, _ []byte) ([]byte, error) {
+	fanout.HandleSlow(mux, protocol.NodeCommand, fanout.MaxRequest, func(ctx context.Context, _ []byte) ([]byte, error) {
 		return json.Marshal(w.Sample(ctx))
 	})
 	return w.calls.Track(s)
@@ -34,7 +34,7 @@ func (w *Worker) Report(ctx context.Context, r Report) error {
 	master := w.calls.Master()
 	switch {
 	case master == nil:
-		return fault.New(fault.NotConnected, nil)
+		return errcode.New(errcode.NotConnected, nil)
 	case !master.PeerHas(protocol.Feature):
 		return w.Book.enter(ctx, w.Name, r)
 	}

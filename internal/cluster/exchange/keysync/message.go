@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/keytable"
 )
 
-// Feature is offered by both ends of the exchange. Package integrity leaves client.keys out of a
+// Feature is offered by both ends of the exchange. Package filesync leaves client.keys out of a
 // session that has it.
 const Feature = "keys"
 

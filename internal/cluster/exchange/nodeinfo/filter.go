@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // columns lists the fields that the get_nodes response has for each node, in their
@@ -42,7 +42,7 @@ type NodeFilter struct {
 }
 
 // ParseNodeFilter parses the argument of get_nodes
-// (docs/internals/node-info.md#get_nodes). The error is a *fault.Error.
+// (docs/internals/node-info.md#get_nodes). The error is a *errcode.Error.
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {
@@ -65,7 +65,7 @@ func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 }
 
 func badArgument(format string, args ...any) error {
-	return fault.New(fault.Unspecified, fmt.Sprintf(format, args...))
+	return errcode.New(errcode.Unspecified, fmt.Sprintf(format, args...))
 }
 
 func isNull(value json.RawMessage) bool { return string(value) == "null" }
@@ -82,7 +82,7 @@ var filterKeys = map[string]func(f *NodeFilter, value json.RawMessage) error{
 	},
 	"filter_type": func(f *NodeFilter, value json.RawMessage) error {
 		if json.Unmarshal(value, &f.Type) != nil || f.Type == "" {
-			return fault.New(fault.BadNodeType, nil)
+			return errcode.New(errcode.BadNodeType, nil)
 		}
 		return nil
 	},
@@ -130,11 +130,11 @@ func readLimit(f *NodeFilter, value json.RawMessage) error {
 	case err != nil:
 		return badArgument("get_nodes: 'limit' is not an integer")
 	case n > maxLimit:
-		return fault.New(fault.LimitTooHigh, string(value))
+		return errcode.New(errcode.LimitTooHigh, string(value))
 	case n == 0:
-		return fault.New(fault.LimitZero, nil)
+		return errcode.New(errcode.LimitZero, nil)
 	case n < 0:
-		return fault.New(fault.BadLimit, nil)
+		return errcode.New(errcode.BadLimit, nil)
 	}
 	f.Limit = n
 	return nil
@@ -167,22 +167,22 @@ func readSearch(f *NodeFilter, value json.RawMessage) error {
 // check validates the parts of the filter that don't depend on which nodes exist.
 func (f *NodeFilter) check() error {
 	if wrong := unknownColumns(f.Select); len(wrong) > 0 {
-		e := fault.New(fault.BadSelect, strings.Join(wrong, ", "))
+		e := errcode.New(errcode.BadSelect, strings.Join(wrong, ", "))
 		e.Remedy = strings.Join(columns, ", ")
 		return e
 	}
 	switch f.Type {
 	case "", "all", typeMaster, typeWorker:
 	default:
-		return fault.New(fault.BadNodeType, nil)
+		return errcode.New(errcode.BadNodeType, nil)
 	}
 	if wrong := unknownColumns(f.Sort); len(wrong) > 0 {
-		e := fault.New(fault.BadSortField, nil)
+		e := errcode.New(errcode.BadSortField, nil)
 		e.Remedy = "Allowed sort fields: " + strings.Join(columns, ", ") + ". Wrong fields: " + strings.Join(wrong, ", ")
 		return e
 	}
 	if f.Offset < 0 {
-		return fault.New(fault.BadOffset, nil)
+		return errcode.New(errcode.BadOffset, nil)
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 )
 
@@ -27,7 +27,7 @@ func (h hashes) answer(ctx context.Context) ([]byte, error) {
 	}
 	m, err := h.tree.Manifest(ctx)
 	if err != nil {
-		return nil, fault.From(fmt.Errorf("read own files: %w", err))
+		return nil, errcode.From(fmt.Errorf("read own files: %w", err))
 	}
 	dst := append(make([]byte, 0, 4<<10), '{')
 	for i := range h.items.List {

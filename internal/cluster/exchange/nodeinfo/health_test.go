@@ -14,7 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -56,7 +56,7 @@ func TestGetHealth_Filter(t *testing.T) {
 	}
 	for _, argument := range []string{``, `x`, `7`, `true`, `[] []`, `"` + strings.Repeat("x", maxArgument) + `"`} {
 		_, err := m.GetHealth(t.Context(), []byte(argument))
-		wantFault(t, err, fault.Unspecified)
+		wantFault(t, err, errcode.Unspecified)
 	}
 }
 
@@ -153,25 +153,25 @@ func TestWorker_AsksItsMaster(t *testing.T) {
 			}
 		}
 		_, _, err = w.Nodes(t.Context(), NodeFilter{Names: []string{"w9"}})
-		wantFault(t, err, fault.NodeAbsent)
+		wantFault(t, err, errcode.NodeAbsent)
 		_, err = w.GetHealth(t.Context(), nil)
-		wantFault(t, err, fault.Unspecified)
+		wantFault(t, err, errcode.Unspecified)
 		stop()
 		_, err = w.GetNodes(t.Context(), []byte("{}"))
-		wantFault(t, err, fault.NotConnected)
+		wantFault(t, err, errcode.NotConnected)
 	})
 }
 
 func TestWorker_WithoutMaster(t *testing.T) {
 	w := NewWorker(WorkerConfig{})
 	_, err := w.GetHealth(t.Context(), []byte("null"))
-	wantFault(t, err, fault.NotConnected)
+	wantFault(t, err, errcode.NotConnected)
 	_, _, err = w.Nodes(t.Context(), NodeFilter{})
-	wantFault(t, err, fault.NotConnected)
+	wantFault(t, err, errcode.NotConnected)
 	_, _, err = w.List(t.Context(), NodeFilter{})
-	wantFault(t, err, fault.NotConnected)
+	wantFault(t, err, errcode.NotConnected)
 	_, err = w.Names(t.Context())
-	wantFault(t, err, fault.NotConnected)
+	wantFault(t, err, errcode.NotConnected)
 }
 
 func TestTally(t *testing.T) {
@@ -219,7 +219,7 @@ func FuzzParseNodeFilter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, argument []byte) {
 		filter, err := ParseNodeFilter(argument)
 		if err != nil {
-			_ = fault.From(err).JSON()
+			_ = errcode.From(err).JSON()
 			return
 		}
 		if nodes, total, err := m.Nodes(filter); err == nil && (len(nodes) > total || total > 3) {

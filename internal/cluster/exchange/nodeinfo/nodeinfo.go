@@ -11,10 +11,10 @@ import (
 
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // Commands that a worker sends to its master.
@@ -83,9 +83,9 @@ type Files struct {
 // The components that a Master reads from. Each Status method returns false for a
 // worker that isn't connected.
 type (
-	// FileSync is implemented by integrity.Master.
+	// FileSync is implemented by filesync.Master.
 	FileSync interface {
-		Status(worker string) (s integrity.Status, ok bool)
+		Status(worker string) (s filesync.Status, ok bool)
 	}
 	// AgentSync is implemented by agentinfo.Master.
 	AgentSync interface {
@@ -108,9 +108,9 @@ type (
 // MasterConfig configures a Master. Only Members is required; a nil component is
 // reported as idle.
 type MasterConfig struct {
-	Name    string           // this node's name
-	Release *release.Current // the version that this node presents to others
-	Address string           // the first entry of <nodes>
+	Name    string                // this node's name
+	Release *wazuhversion.Current // the version that this node presents to others
+	Address string                // the first entry of <nodes>
 
 	Members func() []member.Member
 	Files   FileSync

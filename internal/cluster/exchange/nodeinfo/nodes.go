@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/dotted"
 )
 
@@ -53,7 +53,7 @@ func (f *NodeFilter) matchNameAndType(all []Node) ([]Node, error) {
 		}
 		for _, name := range f.Names {
 			if !known[name] {
-				return nil, fault.New(fault.NodeAbsent, nil)
+				return nil, errcode.New(errcode.NodeAbsent, nil)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestGetNodes(t *testing.T) {
@@ -78,21 +78,21 @@ func TestGetNodes_Refuses(t *testing.T) {
 	m := smallCluster().master()
 	cases := []struct {
 		argument      string
-		code          fault.Code
+		code          errcode.Code
 		extra, remedy any
 	}{
-		{`{"select": ["name", "x", "y", "x"]}`, fault.BadSelect, "x, y", "name, type, version, ip"},
-		{`{"filter_type": "client"}`, fault.BadNodeType, nil, nil},
-		{`{"filter_type": null}`, fault.BadNodeType, nil, nil},
-		{`{"filter_node": ["w1", "w9"]}`, fault.NodeAbsent, nil, nil},
-		{`{"filter_node": "w"}`, fault.NodeAbsent, nil, nil},
-		{`{"sort": {"fields": ["x"], "order": "asc"}}`, fault.BadSortField, nil, "Allowed sort fields: name, type, version, ip. Wrong fields: x"},
-		{`{"offset": -1}`, fault.BadOffset, nil, nil},
-		{`{"limit": -1}`, fault.BadLimit, nil, nil},
-		{`{"limit": -99999999999999999999}`, fault.BadLimit, nil, nil},
-		{`{"limit": 100001}`, fault.LimitTooHigh, "100001", nil},
-		{`{"limit": 99999999999999999999}`, fault.LimitTooHigh, "99999999999999999999", nil},
-		{`{"limit": 0}`, fault.LimitZero, nil, nil},
+		{`{"select": ["name", "x", "y", "x"]}`, errcode.BadSelect, "x, y", "name, type, version, ip"},
+		{`{"filter_type": "client"}`, errcode.BadNodeType, nil, nil},
+		{`{"filter_type": null}`, errcode.BadNodeType, nil, nil},
+		{`{"filter_node": ["w1", "w9"]}`, errcode.NodeAbsent, nil, nil},
+		{`{"filter_node": "w"}`, errcode.NodeAbsent, nil, nil},
+		{`{"sort": {"fields": ["x"], "order": "asc"}}`, errcode.BadSortField, nil, "Allowed sort fields: name, type, version, ip. Wrong fields: x"},
+		{`{"offset": -1}`, errcode.BadOffset, nil, nil},
+		{`{"limit": -1}`, errcode.BadLimit, nil, nil},
+		{`{"limit": -99999999999999999999}`, errcode.BadLimit, nil, nil},
+		{`{"limit": 100001}`, errcode.LimitTooHigh, "100001", nil},
+		{`{"limit": 99999999999999999999}`, errcode.LimitTooHigh, "99999999999999999999", nil},
+		{`{"limit": 0}`, errcode.LimitZero, nil, nil},
 	}
 	for _, c := range cases {
 		_, err := m.GetNodes(t.Context(), []byte(c.argument))
@@ -108,7 +108,7 @@ func TestGetNodes_Refuses(t *testing.T) {
 		`{"filter_node": "` + strings.Repeat("x", maxArgument) + `"}`,
 	} {
 		_, err := m.GetNodes(t.Context(), []byte(argument))
-		if f := wantFault(t, err, fault.Unspecified); f.Class != fault.ClassInternal {
+		if f := wantFault(t, err, errcode.Unspecified); f.Class != errcode.ClassInternal {
 			t.Errorf("%.50s: %s", argument, f.Class)
 		}
 	}
@@ -180,7 +180,7 @@ func TestGetHash(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 	_, err := NewMaster(MasterConfig{Tree: treeOf{err: errors.New("no such thing")}}).GetHash(t.Context())
-	wantFault(t, err, fault.Unspecified)
+	wantFault(t, err, errcode.Unspecified)
 	if got, err := NewMaster(MasterConfig{}).GetHash(t.Context()); string(got) != "{}" || err != nil {
 		t.Errorf("without a tree: %s, %v", got, err)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -37,7 +37,7 @@ func TestReplay_LocalSocketOfMaster(t *testing.T) {
 			got, err = master.GetHealth(t.Context(), []byte(ask.Text))
 		}
 		if err != nil {
-			got = fault.From(err).JSON()
+			got = errcode.From(err).JSON()
 		}
 		if diff := cmp.Diff(want.Text, string(got)); diff != "" {
 			t.Errorf("%s: %s %s (-want +got):\n%s", name, ask.Command, ask.Text, diff)

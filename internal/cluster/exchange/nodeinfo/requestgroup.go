@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // requestGroup combines identical requests to the master. Callers that arrive while a
@@ -39,14 +39,14 @@ func (w *waiters) end(answer []byte, err error) {
 }
 
 // ask returns the master's answer to q. The answer may be shared and must not be
-// modified. The error is a *fault.Error.
+// modified. The error is a *errcode.Error.
 func (s *requestGroup) ask(ctx context.Context, q requestKey) ([]byte, error) {
 	w := s.join(q)
 	select {
 	case <-w.done:
 		return w.answer, w.err
 	case <-ctx.Done():
-		return nil, fault.From(context.Cause(ctx))
+		return nil, errcode.From(context.Cause(ctx))
 	}
 }
 
@@ -65,7 +65,7 @@ func (s *requestGroup) join(q requestKey) *waiters {
 	s.inFlight[q] = w
 	if !onItsWay && !q.master.Go(func(ctx context.Context) { s.work(ctx, q) }) {
 		delete(s.inFlight, q)
-		w.end(nil, fault.New(fault.NotConnected, nil))
+		w.end(nil, errcode.New(errcode.NotConnected, nil))
 	}
 	return w
 }
@@ -91,10 +91,10 @@ func (s *requestGroup) work(ctx context.Context, q requestKey) {
 func (q requestKey) request(ctx context.Context) ([]byte, error) {
 	answer, err := q.master.Request(ctx, q.command, []byte(q.argument))
 	if errors.Is(err, session.ErrClosed) {
-		return nil, fault.Wrap(fault.NotConnected, nil, err)
+		return nil, errcode.Wrap(errcode.NotConnected, nil, err)
 	}
 	if err != nil {
-		return nil, fault.From(err)
+		return nil, errcode.From(err)
 	}
 	return answer, nil
 }

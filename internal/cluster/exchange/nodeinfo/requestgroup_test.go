@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -69,7 +69,7 @@ func TestWorker_SharesRequests(t *testing.T) {
 			ask(t.Context(), "null", "3<nil>")
 		}
 		ask(t.Context(), "[]", "2<nil>") // a different argument gets a request of its own
-		ask(impatient, "null", fmt.Sprint("", fault.From(context.Canceled)))
+		ask(impatient, "null", fmt.Sprint("", errcode.From(context.Canceled)))
 		leave()
 		callers.Wait()
 		m.mu.Lock()
@@ -92,7 +92,7 @@ func TestWorker_SharedRequestWithoutAnswer(t *testing.T) {
 		for range 3 {
 			callers.Go(func() {
 				_, err := w.GetHealth(t.Context(), []byte("null"))
-				if !fault.Has(err, fault.NotConnected) {
+				if !errcode.Has(err, errcode.NotConnected) {
 					t.Errorf("got %v", err)
 				}
 			})

@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/transport/member"
 )
 
@@ -14,7 +14,7 @@ import (
 // is all built from it.
 type Snapshot struct {
 	member.Member
-	Files  integrity.Status
+	Files  filesync.Status
 	Info   agentinfo.Status
 	Groups agentgroups.WorkerStatus
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"testudo/internal/cluster/exchange/rollcall"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Worker answers the commands of this package on a worker. It forwards all but get_hash
@@ -14,7 +14,7 @@ import (
 type Worker struct {
 	hashes   hashes
 	requests requestGroup
-	calls    rollcall.Worker
+	calls    fanout.Worker
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
@@ -26,11 +26,11 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 }
 
 // ask forwards a command to the master and returns the answer. The error is a
-// *fault.Error, also if the worker isn't connected.
+// *errcode.Error, also if the worker isn't connected.
 func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
 	s := w.calls.Master()
 	if s == nil {
-		return nil, fault.New(fault.NotConnected, nil)
+		return nil, errcode.New(errcode.NotConnected, nil)
 	}
 	q := requestKey{s, command, string(argument)}
 	if len(argument) > maxCachedArgument { // a long argument is unlikely to repeat, so send it as its own request
@@ -39,12 +39,12 @@ func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]by
 	return w.requests.ask(ctx, q)
 }
 
-// GetNodes returns the master's answer to get_nodes. The error is a *fault.Error.
+// GetNodes returns the master's answer to get_nodes. The error is a *errcode.Error.
 func (w *Worker) GetNodes(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdNodes, filter)
 }
 
-// GetHealth returns the master's answer to get_health. The error is a *fault.Error.
+// GetHealth returns the master's answer to get_health. The error is a *errcode.Error.
 func (w *Worker) GetHealth(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdHealth, filter)
 }
@@ -80,7 +80,7 @@ func (w *Worker) List(ctx context.Context, f NodeFilter) (items []json.RawMessag
 		Total int               `json:"totalItems"`
 	}
 	if err := json.Unmarshal(answer, &nodes); err != nil {
-		return nil, 0, fault.Wrap(fault.NotJSON, nil, err)
+		return nil, 0, errcode.Wrap(errcode.NotJSON, nil, err)
 	}
 	return nodes.Items, nodes.Total, nil
 }

@@ -6,9 +6,9 @@ import (
 
 	"testudo/internal/cluster/exchange/agentgroups"
 	"testudo/internal/cluster/exchange/agentinfo"
-	"testudo/internal/cluster/exchange/integrity"
+	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/transport/member"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/recording"
 )
 
@@ -36,12 +36,12 @@ type (
 	groupsOf struct{ w *world }
 )
 
-func (f filesOf) Status(name string) (integrity.Status, bool) {
+func (f filesOf) Status(name string) (filesync.Status, bool) {
 	s, ok := f.w.status[name]
 	if !ok {
-		return integrity.Status{}, false
+		return filesync.Status{}, false
 	}
-	return integrity.Status{
+	return filesync.Status{
 		Free: s.IntegrityFree, CheckStarted: s.Check.Started, CheckEnded: s.Check.Ended, SyncStarted: s.Sync.Started, SyncEnded: s.Sync.Ended,
 		Synced: s.Files.Any, Missing: s.Files.Missing, Extra: s.Files.Extra, Shared: s.Files.Shared,
 	}, true
@@ -104,13 +104,13 @@ func smallCluster() *world {
 }
 
 // wantFault fails the test unless err has the error code, and returns it as a
-// *fault.Error.
-func wantFault(t *testing.T, err error, code fault.Code) *fault.Error {
+// *errcode.Error.
+func wantFault(t *testing.T, err error, code errcode.Code) *errcode.Error {
 	t.Helper()
-	if !fault.Has(err, code) {
+	if !errcode.Has(err, code) {
 		t.Fatalf("got %v, want error %d", err, code)
 	}
-	return fault.From(err)
+	return errcode.From(err)
 }
 
 // recordedMessage is a message recorded on the local socket of a Wazuh node.

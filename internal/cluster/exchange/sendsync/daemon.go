@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/unixsock"
 )
@@ -42,7 +42,7 @@ func parse(request []byte) (daemon string, message []byte, err error) {
 	}
 	var text *string
 	if err := json.Unmarshal(q.Message, &text); err != nil || text == nil {
-		return q.Daemon, nil, fault.New(fault.SocketIO, "the message is neither an object nor a text")
+		return q.Daemon, nil, errcode.New(errcode.SocketIO, "the message is neither an object nor a text")
 	}
 	return q.Daemon, []byte(*text), nil
 }
@@ -77,19 +77,19 @@ func (d *daemon) ask(ctx context.Context, worker string, message []byte) ([]byte
 	case err == nil:
 		return answer, nil
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, os.ErrDeadlineExceeded):
-		return nil, fault.Wrap(fault.SocketIO, d.name()+" does not answer", err)
+		return nil, errcode.Wrap(errcode.SocketIO, d.name()+" does not answer", err)
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
 	case errors.Is(err, unixsock.ErrTooLong):
-		return nil, fault.Wrap(fault.SocketIO, d.name()+": message longer than the limit", err)
+		return nil, errcode.Wrap(errcode.SocketIO, d.name()+": message longer than the limit", err)
 	}
-	return nil, fault.Wrap(fault.SocketIO, d.name()+" closed the connection without an answer", err)
+	return nil, errcode.Wrap(errcode.SocketIO, d.name()+" closed the connection without an answer", err)
 }
 
 // askEmbedded calls a daemon that runs in this process.
 func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte) ([]byte, error) {
 	if d.limit.Message < len(message) {
-		return nil, fault.New(fault.SocketIO, d.name()+": message longer than the limit")
+		return nil, errcode.New(errcode.SocketIO, d.name()+": message longer than the limit")
 	}
 	answer := d.embedded(ctx, worker, message)
 	switch cause := context.Cause(ctx); {
@@ -98,7 +98,7 @@ func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte)
 	case cause != nil && !errors.Is(cause, context.DeadlineExceeded):
 		return nil, cause
 	}
-	return nil, fault.New(fault.SocketIO, d.name()+" does not answer")
+	return nil, errcode.New(errcode.SocketIO, d.name()+" does not answer")
 }
 
 // connect dials the daemon's socket. While the listen backlog is full the dial fails
@@ -111,13 +111,13 @@ func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
 			return conn, nil
 		case errors.Is(err, syscall.EAGAIN):
 		case errors.Is(err, syscall.ECONNREFUSED):
-			return nil, fault.Wrap(fault.SocketRefused, "Socket '"+d.name()+"' cannot receive connections", err)
+			return nil, errcode.Wrap(errcode.SocketRefused, "Socket '"+d.name()+"' cannot receive connections", err)
 		case errors.Is(err, fs.ErrNotExist):
-			return nil, fault.Wrap(fault.SocketMissing, d.name(), err)
+			return nil, errcode.Wrap(errcode.SocketMissing, d.name(), err)
 		case ctx.Err() != nil, errors.Is(err, context.DeadlineExceeded): // the dial can time out just before ctx does
 			return nil, d.busy(ctx)
 		default:
-			return nil, fault.Wrap(fault.SocketMissing, d.name(), err)
+			return nil, errcode.Wrap(errcode.SocketMissing, d.name(), err)
 		}
 		t := time.NewTimer(pause)
 		select {
@@ -135,5 +135,5 @@ func (d *daemon) busy(ctx context.Context) error {
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.DeadlineExceeded) {
 		return cause
 	}
-	return fault.New(fault.SocketIO, d.name()+" is busy with earlier questions")
+	return errcode.New(errcode.SocketIO, d.name()+" is busy with earlier questions")
 }

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -89,7 +89,7 @@ func TestEmbedded_ManyAtATime(t *testing.T) {
 			}
 		})
 	}
-	if err := <-busy; !strings.HasPrefix(err.Error(), fmt.Sprintf("Error %d - ", fault.Busy)) {
+	if err := <-busy; !strings.HasPrefix(err.Error(), fmt.Sprintf("Error %d - ", errcode.Busy)) {
 		t.Errorf("%v, want busy", err)
 	}
 	for range embeddedParallel / 2 {
@@ -129,7 +129,7 @@ func TestEmbedded_Fails(t *testing.T) {
 
 func TestWorker_InlineAnswerWithoutClient(t *testing.T) {
 	_, m := peerMaster(t, time.Minute, pairtest.ByHand(make(chan string, 9)))
-	if _, err := m.Request(t.Context(), cmdInline, []byte("17")); !fault.Has(err, fault.Unspecified) {
+	if _, err := m.Request(t.Context(), cmdInline, []byte("17")); !errcode.Has(err, errcode.Unspecified) {
 		t.Errorf("%v, want 1000", err)
 	}
 	if answer, err := m.Request(t.Context(), cmdInline, []byte("17 x")); err != nil || string(answer) != textForwarded {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -31,7 +31,7 @@ func TestMaster_LimitsUnacknowledgedErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if _, err := w.Request(t.Context(), cmdAsk, question); !fault.Has(err, fault.Busy) {
+	if _, err := w.Request(t.Context(), cmdAsk, question); !errcode.Has(err, errcode.Busy) {
 		t.Errorf("%v, want busy", err)
 	}
 }

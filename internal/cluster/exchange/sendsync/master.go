@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/unixsock"
@@ -135,9 +135,9 @@ func (c *workerSession) handleAsk(_ context.Context, s *session.Session, payload
 	switch {
 	case err != nil:
 	case d == nil:
-		err = fault.New(fault.SocketIO, "'"+daemon+"'")
+		err = errcode.New(errcode.SocketIO, "'"+daemon+"'")
 	case len(message) > d.limit.Message:
-		err = fault.New(fault.SocketIO, d.name()+": message longer than the limit")
+		err = errcode.New(errcode.SocketIO, d.name()+": message longer than the limit")
 	case s.PeerIsRestricted():
 		message, err = c.m.screen(daemon, s.Name(), message)
 	}
@@ -169,16 +169,16 @@ func (m *Master) screen(daemon, worker string, message []byte) ([]byte, error) {
 			return permitted, nil
 		}
 	}
-	return nil, cmp.Or[error](m.cfg.Refusal, fault.New(fault.NotForWorkers, nil))
+	return nil, cmp.Or[error](m.cfg.Refusal, errcode.New(errcode.NotForWorkers, nil))
 }
 
 // failLater acknowledges a request that can't be served, and sends the error to the
 // worker in the background. If too many such error messages are still waiting for the
-// worker's acknowledgement, it returns fault.Busy instead.
+// worker's acknowledgement, it returns errcode.Busy instead.
 func (c *workerSession) failLater(client, daemon string, why error) (session.Reply, error) {
 	leave, err := c.failing.Take(struct{}{}, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= c.m.cfg.Failing {
-			return fault.New(fault.Busy, nil)
+			return errcode.New(errcode.Busy, nil)
 		}
 		return nil
 	})
@@ -194,12 +194,12 @@ func (c *workerSession) failLater(client, daemon string, why error) (session.Rep
 	return session.OK(textQueued), nil
 }
 
-// enter counts a request to d as open until leave is called. It returns fault.Busy if the
+// enter counts a request to d as open until leave is called. It returns errcode.Busy if the
 // worker already has d.maxOpen open requests to d.
 func (c *workerSession) enter(d *daemon) (leave func(), err error) {
 	return c.open.Take(d, 0, func(own, _ admit.Usage) error {
 		if own.Requests >= d.maxOpen {
-			return fault.New(fault.Busy, d.name())
+			return errcode.New(errcode.Busy, d.name())
 		}
 		return nil
 	})
@@ -265,5 +265,5 @@ func errorText(err error) string {
 	if text, ok := errors.AsType[session.PlainError](err); ok {
 		return string(text)
 	}
-	return fault.From(err).Error()
+	return errcode.From(err).Error()
 }

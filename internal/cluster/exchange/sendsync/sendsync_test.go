@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -203,7 +203,7 @@ func TestWorker_MasterGone(t *testing.T) {
 	}()
 	request := []byte(`{"daemon_name": "authd", "message": "x"}`)
 	for range 2 {
-		if _, err := w.Ask(t.Context(), "17", request); !fault.Has(err, fault.NotConnected) {
+		if _, err := w.Ask(t.Context(), "17", request); !errcode.Has(err, errcode.NotConnected) {
 			t.Errorf("%v, want 3023", err)
 		}
 		stop()
@@ -223,27 +223,27 @@ func peerMaster(t *testing.T, patience time.Duration, commands func(*pairtest.En
 func TestWorker_MasterRefusesOrIsSilent(t *testing.T) {
 	refuse := func(e *pairtest.End) {
 		e.Mux.Handle(cmdAsk, func(context.Context, *session.Session, []byte) (session.Reply, error) {
-			return session.Reply{}, fault.New(fault.Unspecified, "x")
+			return session.Reply{}, errcode.New(errcode.Unspecified, "x")
 		})
 	}
 	w, _ := peerMaster(t, time.Minute, refuse)
-	if _, err := w.Ask(t.Context(), "17", []byte("{}")); !fault.Has(err, fault.Unspecified) {
+	if _, err := w.Ask(t.Context(), "17", []byte("{}")); !errcode.Has(err, errcode.Unspecified) {
 		t.Errorf("%v, want the master's error", err)
 	}
 	got := make(chan string, 9)
 	w, m := peerMaster(t, 50*time.Millisecond, pairtest.ByHand(got, cmdAsk))
-	if _, err := w.Ask(t.Context(), "17", []byte("{}")); !fault.Has(err, fault.RequestTimeout) {
+	if _, err := w.Ask(t.Context(), "17", []byte("{}")); !errcode.Has(err, errcode.RequestTimeout) {
 		t.Errorf("%v, want 3020", err)
 	}
 	// Late answers and errors get the same replies as from a Wazuh worker.
 	if answer, err := m.Request(t.Context(), cmdAnswer, []byte("17 "+m.SendText(t, "x"))); err != nil || string(answer) != textForwarded {
 		t.Errorf("%q, %v", answer, err)
 	}
-	if _, err := m.Request(t.Context(), cmdError, []byte("17 x")); !fault.Has(err, fault.Unspecified) {
+	if _, err := m.Request(t.Context(), cmdError, []byte("17 x")); !errcode.Has(err, errcode.Unspecified) {
 		t.Errorf("%v, want 1000", err)
 	}
 	for _, command := range []string{cmdAnswer, cmdError} {
-		if _, err := m.Request(t.Context(), command, []byte("17")); !fault.Has(err, fault.Unspecified) {
+		if _, err := m.Request(t.Context(), command, []byte("17")); !errcode.Has(err, errcode.Unspecified) {
 			t.Errorf("%s: %v, want 1000", command, err)
 		}
 	}
@@ -291,7 +291,7 @@ func TestWorker_SeveralQuestions(t *testing.T) {
 	if _, err := m.Request(t.Context(), cmdAnswer, []byte(name(<-got)+" 12345")); err != nil {
 		t.Error(err)
 	}
-	if o := <-third; !fault.Has(o.err, fault.StringAbsent) {
+	if o := <-third; !errcode.Has(o.err, errcode.StringAbsent) {
 		t.Errorf("%+v", o)
 	}
 }
@@ -301,7 +301,7 @@ func TestMaster_NoClient(t *testing.T) {
 	m, _ := master(newHome(t))
 	_, w, _ := pairtest.Connect(t, "w1", true, pairtest.Of(m.Offer), pairtest.ByHand(make(chan string, 9)))
 	for _, payload := range []string{"", "x", strings.Repeat("x", 100) + " {}"} {
-		if _, err := w.Request(t.Context(), cmdAsk, []byte(payload)); !fault.Has(err, fault.Unspecified) {
+		if _, err := w.Request(t.Context(), cmdAsk, []byte(payload)); !errcode.Has(err, errcode.Unspecified) {
 			t.Errorf("%.10q: %v, want 1000", payload, err)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/status"
 )
 
@@ -22,7 +22,7 @@ func (w *Worker) NewWatch() *Watch { return &Watch{ask: w.Ask} }
 // Ask calls Worker.Ask and records the outcome.
 func (w *Watch) Ask(ctx context.Context, client string, request []byte) ([]byte, error) {
 	answer, err := w.ask(ctx, client, request)
-	if err == nil || !errors.Is(ctx.Err(), context.Canceled) && !fault.Has(err, fault.NotConnected) {
+	if err == nil || !errors.Is(ctx.Err(), context.Canceled) && !errcode.Has(err, errcode.NotConnected) {
 		w.problem.Record(err)
 	}
 	return answer, err

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestWatch_RemembersUntilAnAnswer(t *testing.T) {
@@ -18,11 +18,11 @@ func TestWatch_RemembersUntilAnAnswer(t *testing.T) {
 		err      error
 		failures int
 	}{
-		{t.Context(), fault.New(fault.NotConnected, nil), 0},
+		{t.Context(), errcode.New(errcode.NotConnected, nil), 0},
 		{gone, errors.New("the agent has gone"), 0},
 		{t.Context(), errors.New("no authd"), 1},
 		{t.Context(), errors.New("still no authd"), 2},
-		{t.Context(), fault.New(fault.NotConnected, nil), 2},
+		{t.Context(), errcode.New(errcode.NotConnected, nil), 2},
 		{t.Context(), nil, 0},
 	} {
 		err = c.err

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -93,7 +93,7 @@ func (w *Worker) PeerHas(feature string) bool {
 }
 
 // Ask sends a local client's request, {"daemon_name": …, "message": …}, to the master
-// and returns the daemon's answer. It returns fault.NotConnected (3023) if no master is
+// and returns the daemon's answer. It returns errcode.NotConnected (3023) if no master is
 // connected or the connection is lost. A failure that the master reports is a
 // session.PlainError.
 func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte, error) {
@@ -102,7 +102,7 @@ func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte
 		return nil, err
 	}
 	defer w.leave(id, reply)
-	ctx, cancel := context.WithTimeoutCause(ctx, w.cfg.Timeout, fault.New(fault.RequestTimeout, cmdAsk))
+	ctx, cancel := context.WithTimeoutCause(ctx, w.cfg.Timeout, errcode.New(errcode.RequestTimeout, cmdAsk))
 	defer cancel()
 	payload := append(append(make([]byte, 0, len(id)+1+len(request)), id...), ' ')
 	if _, err := s.Request(ctx, cmdAsk, append(payload, request...)); err != nil {
@@ -112,16 +112,16 @@ func (w *Worker) Ask(ctx context.Context, client string, request []byte) ([]byte
 	case a := <-reply:
 		return a.data, a.err
 	case <-s.Done():
-		return nil, fault.New(fault.NotConnected, nil)
+		return nil, errcode.New(errcode.NotConnected, nil)
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
-// wrapClosed turns the error of a closed session into fault.NotConnected.
+// wrapClosed turns the error of a closed session into errcode.NotConnected.
 func wrapClosed(err error) error {
 	if errors.Is(err, session.ErrClosed) {
-		return fault.Wrap(fault.NotConnected, nil, err)
+		return errcode.Wrap(errcode.NotConnected, nil, err)
 	}
 	return err
 }
@@ -134,9 +134,9 @@ func (w *Worker) enter(client string) (s *session.Session, id string, reply chan
 	defer w.mu.Unlock()
 	switch {
 	case w.session == nil:
-		return nil, "", nil, fault.New(fault.NotConnected, nil)
+		return nil, "", nil, errcode.New(errcode.NotConnected, nil)
 	case len(w.open) >= w.cfg.Open:
-		return nil, "", nil, fault.New(fault.Busy, nil)
+		return nil, "", nil, errcode.New(errcode.Busy, nil)
 	}
 	for id = client; w.open[id] != nil || w.unanswered && id == client; id = client + "." + strconv.FormatUint(w.lastSuffix, 36) {
 		w.lastSuffix++
@@ -182,7 +182,7 @@ func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []b
 	case strings.HasPrefix(string(id), "Error "): // a 4.7.5 master sends an error text as the ID if its upload failed
 		a.err = session.PlainError(id)
 	default:
-		a.err = fault.Wrap(fault.StringAbsent, nil, a.err)
+		a.err = errcode.Wrap(errcode.StringAbsent, nil, a.err)
 	}
 	if !w.deliver(string(client), a) {
 		w.undelivered(string(client))

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/textfile"
 )
@@ -139,7 +139,7 @@ func checkDaemonOptions(cfg *config.Config, local, next Set) error {
 	if !slices.ContainsFunc(config.Services(), func(s config.Service) bool { return !cfg.Runs(s) && cfg.IsInstalled(s) }) {
 		return nil
 	}
-	needed, offered := splice.ValuesOf(config.OptionsPath, local[config.OptionsPath]), next.values()
+	needed, offered := localsettings.ValuesOf(config.OptionsPath, local[config.OptionsPath]), next.values()
 	missing := slices.DeleteFunc(sorted.Keys(needed), func(name string) bool { return offered[name] != nil })
 	if len(missing) == 0 {
 		return nil

@@ -19,7 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
@@ -262,7 +262,7 @@ func (k *Keeper) readNamed(more ...string) (Set, error) {
 // use them. It takes the own values from the last good files if the present files are broken.
 func (k *Keeper) plan(set, local Set) (next Set, err error) {
 	own := maps.Clone(local)
-	for _, file := range splice.Files() {
+	for _, file := range localsettings.Files() {
 		if local[file] == nil && file == config.APIConfPath {
 			continue
 		}
@@ -275,7 +275,7 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 	if next, err = render(set, own); err != nil {
 		return nil, err
 	}
-	for _, file := range splice.Files() { // an edit of comments stays until the master changes the file
+	for _, file := range localsettings.Files() { // an edit of comments stays until the master changes the file
 		if k.installed != nil && local[file] != nil && string(set[file]) == string(k.installed.files[file]) && len(differences(file, local[file], next[file])) == 0 {
 			next[file] = local[file]
 		}
@@ -292,8 +292,8 @@ func (k *Keeper) plan(set, local Set) (next Set, err error) {
 func (k *Keeper) findEdits(local, next Set) (files, names []string) {
 	for _, file := range local.changesTo(next).paths() {
 		unedited := k.installedFiles()[file]
-		if slices.Contains(splice.Files(), file) {
-			unedited, _ = splice.Splice(file, unedited, local[file]) // after an error, the file counts as edited
+		if slices.Contains(localsettings.Files(), file) {
+			unedited, _ = localsettings.Splice(file, unedited, local[file]) // after an error, the file counts as edited
 		}
 		now, err := k.share(file, local[file])
 		was, _ := k.share(file, unedited)

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -261,7 +261,7 @@ func (m *Master) makePassword() ([]byte, error) {
 // that text may have sections that this node lacks.
 func (m *Master) editionOf(local Set) (*edition, error) {
 	set := local.withoutOverrides()
-	for _, file := range splice.Files() {
+	for _, file := range localsettings.Files() {
 		shared, err := m.share(file, local[file])
 		if err != nil {
 			return nil, err

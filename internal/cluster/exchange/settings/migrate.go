@@ -11,7 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -81,7 +81,7 @@ func (k *Keeper) SetFollow(follow bool) error {
 	defer k.mu.Unlock()
 	local := Set{}
 	err := k.readInto(local, []string{layout.Settings})
-	text, parseErr := splice.WithOwn(local[layout.Settings], config.FollowSetting, strconv.FormatBool(follow))
+	text, parseErr := localsettings.WithOwn(local[layout.Settings], config.FollowSetting, strconv.FormatBool(follow))
 	if err = errors.Join(err, parseErr); err == nil {
 		err = k.write(Set{layout.Settings: text})
 	}

@@ -10,10 +10,10 @@ import (
 	"syscall"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/undone"
+	"testudo/internal/installation/retentiondelay"
+	"testudo/internal/installation/revertededit"
 )
 
 // withHome calls f with the Keeper of a home in which no node runs.
@@ -139,7 +139,7 @@ func (k *Keeper) repair() (notes []string, err error) {
 	changed := local.changesTo(next).paths()
 	failed, _ := k.load(local) // broken has the problems
 	var savedIn string
-	err = grace.AddRevived(good, failed)
+	err = retentiondelay.AddRevived(good, failed)
 	if err == nil {
 		savedIn, err = k.replace(local, next, changed)
 	}
@@ -148,7 +148,7 @@ func (k *Keeper) repair() (notes []string, err error) {
 		return append(notes, note), nil
 	}
 
-	notice := undone.Notice{Dir: savedIn, Files: changed, Fault: broken.Error()}
+	notice := revertededit.Notice{Dir: savedIn, Files: changed, Fault: broken.Error()}
 	if err := notice.Post(k.root); err != nil {
 		notes = append(notes, fmt.Sprintf("'testudo status' won't name the broken settings: %s.", err))
 	}

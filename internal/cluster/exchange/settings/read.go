@@ -19,7 +19,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/openfile"
 )
@@ -91,7 +91,7 @@ func (h *home) credentials(local Set) (shared, outside []string) {
 
 func (h *home) isLinkToOwn(file string) bool {
 	info, err := os.Stat(h.path(file))
-	return err == nil && slices.ContainsFunc(append(splice.Files(), ownFiles...), func(own string) bool {
+	return err == nil && slices.ContainsFunc(append(localsettings.Files(), ownFiles...), func(own string) bool {
 		other, err := os.Stat(h.path(own))
 		return err == nil && os.SameFile(info, other)
 	})
@@ -212,14 +212,14 @@ func secretFiles(sets ...Set) (files []string) {
 // share returns the shared form of one local file. The paths of credentials in this home become
 // relative, because other nodes may have other homes.
 func (h *home) share(file string, content []byte) ([]byte, error) {
-	if content == nil || !slices.Contains(splice.Files(), file) {
+	if content == nil || !slices.Contains(localsettings.Files(), file) {
 		return content, nil
 	}
-	shared, err := splice.Share(file, content)
+	shared, err := localsettings.Share(file, content)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", file, err)
 	}
-	values := splice.ValuesOf(file, shared)
+	values := localsettings.ValuesOf(file, shared)
 	for _, setting := range slices.Concat(credentialSettings, storeKeySettings) {
 		for _, name := range values[setting] {
 			if relative := h.inHome(name); filepath.IsAbs(name) && !filepath.IsAbs(relative) {
@@ -237,13 +237,13 @@ func render(set, own Set) (Set, error) {
 		maps.Copy(next, own.part(true))
 	}
 	next.put(layout.Overrides, own[layout.Overrides])
-	for _, file := range splice.Files() {
+	for _, file := range localsettings.Files() {
 		// Whether a node has api.yaml, and so serves the API, is its own choice.
 		if file != layout.Settings && (set[file] == nil || own[file] == nil) {
 			next.put(file, own[file])
 			continue
 		}
-		text, err := splice.Splice(file, set[file], own[file])
+		text, err := localsettings.Splice(file, set[file], own[file])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
@@ -261,7 +261,7 @@ func differences(file string, a, b []byte) []string {
 	if bytes.Equal(a, b) {
 		return nil
 	}
-	ofA, ofB := splice.ValuesOf(file, a), splice.ValuesOf(file, b)
+	ofA, ofB := localsettings.ValuesOf(file, a), localsettings.ValuesOf(file, b)
 	if ofA == nil || ofB == nil {
 		return []string{file}
 	}

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/retentiondelay"
 )
 
-// This file delays a new retention that arrives as a side effect; see package grace.
+// This file delays a new retention that arrives as a side effect; see package retentiondelay.
 
 // newLimits returns the limits of retention that next has, and old lacks.
 func (h *home) newLimits(old, next Set) []config.Limit {
@@ -29,7 +29,7 @@ func (h *home) newLimits(old, next Set) []config.Limit {
 // delayLimits delays the new limits of next that mustWait selects. Call it before next is written.
 func (h *home) delayLimits(old, next Set, mustWait func(config.Limit) bool) error {
 	limits := slices.DeleteFunc(h.newLimits(old, next), func(l config.Limit) bool { return !mustWait(l) })
-	if err := grace.Add(h.options.Home, limits); err != nil {
+	if err := retentiondelay.Add(h.options.Home, limits); err != nil {
 		return fmt.Errorf("delay the new retention: %w", err)
 	}
 	return nil

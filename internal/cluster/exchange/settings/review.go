@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/wakeup"
 )
@@ -130,7 +130,7 @@ var keyLike = lazyregexp.New(`\b\w{32}\b`)
 // hideOwn removes the own values from edited files that shareAll couldn't parse. It masks the
 // cluster's key, and drops the lines that hold an own value in the local files good.
 func (h *home) hideOwn(edited, good Set) {
-	for _, file := range splice.Files() {
+	for _, file := range localsettings.Files() {
 		if _, err := h.share(file, edited[file]); err == nil {
 			continue
 		}

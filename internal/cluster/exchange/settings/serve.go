@@ -12,9 +12,9 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/grace"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -52,7 +52,7 @@ type offer struct {
 	Digests digests `json:"digests"`          // empty if the master has no settings to offer
 	Faults  int     `json:"faults,omitempty"` // how many faults the settings have on the master, with or without its overrides
 
-	Waits grace.Waits `json:"waits"` // the limits of retention that wait on the master; nil if it doesn't know
+	Waits retentiondelay.Waits `json:"waits"` // the limits of retention that wait on the master; nil if it doesn't know
 }
 
 // publish makes e the edition that followers get.
@@ -76,8 +76,8 @@ func (m *Master) publish(e *edition) {
 // the client secret stay even if no setting names them, because a worker's overrides may.
 func (m *Master) forPlainWorkers(full Set) Set {
 	plain := maps.Clone(full)
-	plain[config.ConfPath] = splice.WithoutHAProxy(plain[config.ConfPath])
-	plain.put(layout.Settings, splice.WithoutMastersSections(plain[layout.Settings]))
+	plain[config.ConfPath] = localsettings.WithoutHAProxy(plain[config.ConfPath])
+	plain.put(layout.Settings, localsettings.WithoutMastersSections(plain[layout.Settings]))
 	m.dropClientSecret(plain, full)
 	return plain
 }
@@ -136,8 +136,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if e := m.current(isPlain(s)); e != nil {
 			reply.Digests = e.id
 		}
-		if waits, err := grace.Load(m.options.Home); err == nil { // the daily work reports the error
-			reply.Waits = append(grace.Waits{}, waits...)
+		if waits, err := retentiondelay.Load(m.options.Home); err == nil { // the daily work reports the error
+			reply.Waits = append(retentiondelay.Waits{}, waits...)
 		}
 		text, err := json.Marshal(reply)
 		return session.OK(text), err

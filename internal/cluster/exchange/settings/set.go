@@ -19,13 +19,13 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/sorted"
 )
 
 // Set maps paths in the home to the contents of files, which must not be modified. The exported
-// functions take and return the shared form, without own values (see package splice). Installing a
+// functions take and return the shared form, without own values (see package localsettings). Installing a
 // Set without any file of ruleset/ leaves that directory unchanged.
 type Set map[string][]byte
 
@@ -42,15 +42,15 @@ const (
 )
 
 // fixedFiles follow the master even if no setting names them.
-var fixedFiles = append(splice.Files(), config.OptionsPath, layout.LocalInternalOptions, layout.EnrolPassword)
+var fixedFiles = append(localsettings.Files(), config.OptionsPath, layout.LocalInternalOptions, layout.EnrolPassword)
 
 // filesWithOwnValues are the files whose local versions an edition doesn't determine.
-var filesWithOwnValues = append(splice.Files(), layout.Overrides)
+var filesWithOwnValues = append(localsettings.Files(), layout.Overrides)
 
 // ownFiles never leave a node and are never replaced, even if a setting names one as a credential.
 var ownFiles = []string{
 	layout.Overrides, layout.Identity, layout.Keys, layout.EnrolCertificate, layout.EnrolPrivateKey, layout.MastersKey,
-	config.OwnJSONPath, release.FirstPath, config.APITLSDir + "/server.key", config.APITLSDir + "/server.crt",
+	config.OwnJSONPath, wazuhversion.FirstPath, config.APITLSDir + "/server.key", config.APITLSDir + "/server.crt",
 }
 
 // InRuleset reports whether a file of a Set is below ruleset/.
@@ -63,7 +63,7 @@ func IsSecret(file string) bool {
 }
 
 // canFollow reports whether a Set may hold a file. It may not hold rules, decoders, lists or
-// groups' files in etc/, which package integrity synchronises.
+// groups' files in etc/, which package filesync synchronises.
 func canFollow(file string) bool {
 	isBelow := func(dir string) bool { return strings.HasPrefix(file+"/", dir+"/") }
 	switch {
@@ -88,8 +88,8 @@ func (s Set) Shared() (_ Set, err error) {
 		if !canFollow(file) {
 			return nil, fmt.Errorf("%.200q is each node's own, and can't be set for the cluster", file)
 		}
-		if slices.Contains(splice.Files(), file) {
-			if shared[file], err = splice.Share(file, s[file]); err != nil {
+		if slices.Contains(localsettings.Files(), file) {
+			if shared[file], err = localsettings.Share(file, s[file]); err != nil {
 				return nil, fmt.Errorf("%s: %w", file, err)
 			}
 		}
@@ -99,7 +99,7 @@ func (s Set) Shared() (_ Set, err error) {
 
 // checkStoreKeys fails if s has the file of a store's keys.
 func (s Set) checkStoreKeys() error {
-	values := splice.ValuesOf(layout.Settings, s[layout.Settings])
+	values := localsettings.ValuesOf(layout.Settings, s[layout.Settings])
 	for _, setting := range storeKeySettings {
 		for _, name := range values[setting] {
 			if file := "etc/" + path.Base(name); s[file] != nil {
@@ -174,10 +174,10 @@ func (s Set) withKeyOf(local Set, allowNone bool) Set {
 }
 
 // values returns the settings of all files.
-func (s Set) values() splice.Values {
-	all := splice.Values{}
+func (s Set) values() localsettings.Values {
+	all := localsettings.Values{}
 	for _, file := range fixedFiles {
-		maps.Copy(all, splice.ValuesOf(file, s[file]))
+		maps.Copy(all, localsettings.ValuesOf(file, s[file]))
 	}
 	return all
 }

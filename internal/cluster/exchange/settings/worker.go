@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/grace"
+	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -53,7 +53,7 @@ type Worker struct {
 	problem    string // why the offer isn't in force
 	problemLog logging.Recurring
 
-	masterWaits grace.Waits // of the offer
+	masterWaits retentiondelay.Waits // of the offer
 }
 
 // NewWorker returns the Worker of one role.

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/installation/config"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/splice"
+	"testudo/internal/installation/localsettings"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -93,7 +93,7 @@ func (h *home) write(changes Set) (err error) {
 			continue
 		}
 		mode := fs.FileMode(0o640)
-		if now[file] != nil && slices.Contains(splice.Files(), file) {
+		if now[file] != nil && slices.Contains(localsettings.Files(), file) {
 			mode = 0 // keep the file's mode
 		}
 		err = cmp.Or(err, h.writeFile(file, changes[file], mode))

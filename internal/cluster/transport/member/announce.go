@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -31,7 +31,7 @@ func (m *Master) offerVersion(s *session.Session, mux *session.Mux) func(context
 		close(follows)
 	})
 	mux.Handle(cmdVersion, func(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-		r, err := release.Parse(string(payload))
+		r, err := wazuhversion.Parse(string(payload))
 		if err != nil {
 			return session.Reply{}, err
 		}
@@ -70,12 +70,12 @@ func (m *Master) announce(ctx context.Context, s *session.Session) {
 	}
 }
 
-func sendVersion(ctx context.Context, s *session.Session, own release.Release) error {
+func sendVersion(ctx context.Context, s *session.Session, own wazuhversion.Release) error {
 	answer, err := s.Request(ctx, cmdVersion, []byte(own.String()))
 	if err != nil {
 		return err
 	}
-	theirs, err := release.Parse(string(answer))
+	theirs, err := wazuhversion.Parse(string(answer))
 	if err == nil {
 		s.SetWorkerVersion(theirs)
 	}
@@ -90,7 +90,7 @@ func (w *Worker) offerVersion(mux *session.Mux) {
 	}
 	mux.Offer(session.FeatureVersion)
 	mux.Handle(cmdVersion, func(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
-		r, err := release.Parse(string(payload))
+		r, err := wazuhversion.Parse(string(payload))
 		if err != nil {
 			return session.Reply{}, err
 		}
@@ -100,8 +100,8 @@ func (w *Worker) offerVersion(mux *session.Mux) {
 
 // learn adopts the master's release if the worker is allowed to, and returns the release
 // that the worker now presents.
-func (w *Worker) learn(s *session.Session, master release.Release) release.Release {
-	w.cfg.Chooser.Learn(master, release.FromMaster)
+func (w *Worker) learn(s *session.Session, master wazuhversion.Release) wazuhversion.Release {
+	w.cfg.Chooser.Learn(master, wazuhversion.FromMaster)
 	own := w.cfg.Chooser.Presented.Get()
 	s.SetWorkerVersion(own)
 	return own

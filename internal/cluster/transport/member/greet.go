@@ -14,7 +14,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
@@ -47,13 +47,13 @@ const NoKeyRemedy = "put that node's <key> into a file, and run 'testudo ctl rot
 var errServed = errors.New("not a worker's connection")
 
 // plainRefusal returns err with the error number of a plain text, which every release can show.
-func plainRefusal(err error) error { return fault.New(fault.RemoteText, err.Error()) }
+func plainRefusal(err error) error { return errcode.New(errcode.RemoteText, err.Error()) }
 
 // SplitRefusal returns the two parts of a refusal that has the form "cause; remedy", safe to
 // print. The remedy is a sentence. ok is false for all other errors.
-func SplitRefusal(f *fault.Error) (cause, remedy string, ok bool) {
+func SplitRefusal(f *errcode.Error) (cause, remedy string, ok bool) {
 	text, _ := f.Extra.(string)
-	if cause, remedy, _ = strings.Cut(text, "; "); f.Code != fault.RemoteText || remedy == "" {
+	if cause, remedy, _ = strings.Cut(text, "; "); f.Code != errcode.RemoteText || remedy == "" {
 		return "", "", false
 	}
 	return logging.Quote(cause), sentence(logging.Quote(remedy)), true

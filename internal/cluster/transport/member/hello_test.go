@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 	"testudo/internal/testkit/memnet"
 	"testudo/internal/testkit/peertest"
@@ -52,24 +52,24 @@ func TestMaster_Welcome(t *testing.T) {
 // refusal is an invalid hello and the expected error.
 type refusal struct {
 	name, hello string
-	code        fault.Code
+	code        errcode.Code
 	extra       string
 }
 
 var refusals = []refusal{
-	{"too few fields", "w1 wazuh", fault.Unspecified, "not enough values to unpack (expected 4, got 2)"},
-	{"too many fields", "w1 wazuh worker 4.7.5 x", fault.Unspecified, "too many values to unpack (expected 4)"},
-	{"the master's own name", "master wazuh worker 4.7.5", fault.SameAsMaster, ""},
-	{"the master's own name comes before the cluster's", "master other worker 4.7.5", fault.SameAsMaster, ""},
-	{"another cluster", "w1 other worker 4.7.5", fault.WrongCluster, ""},
-	{"another cluster comes before the version", "w1 other worker 5.0.0", fault.WrongCluster, ""},
-	{"too old", "w1 wazuh worker 4.3.11", fault.WrongVersion, ""},
-	{"too new", "w1 wazuh worker 5.0.0", fault.WrongVersion, ""},
-	{"version with a v", "w1 wazuh worker v4.7.5", fault.WrongVersion, ""},
-	{"a name in use comes first", "taken other worker 4.7.4", fault.DuplicateName, "taken"},
-	{"no name", " wazuh worker 4.7.5", fault.Unspecified, "node name"},
-	{"no type", "w1 wazuh  4.7.5", fault.Unspecified, "node type"},
-	{"odd type", "w1 wazuh wor\nker 4.7.5", fault.Unspecified, "node type"},
+	{"too few fields", "w1 wazuh", errcode.Unspecified, "not enough values to unpack (expected 4, got 2)"},
+	{"too many fields", "w1 wazuh worker 4.7.5 x", errcode.Unspecified, "too many values to unpack (expected 4)"},
+	{"the master's own name", "master wazuh worker 4.7.5", errcode.SameAsMaster, ""},
+	{"the master's own name comes before the cluster's", "master other worker 4.7.5", errcode.SameAsMaster, ""},
+	{"another cluster", "w1 other worker 4.7.5", errcode.WrongCluster, ""},
+	{"another cluster comes before the version", "w1 other worker 5.0.0", errcode.WrongCluster, ""},
+	{"too old", "w1 wazuh worker 4.3.11", errcode.WrongVersion, ""},
+	{"too new", "w1 wazuh worker 5.0.0", errcode.WrongVersion, ""},
+	{"version with a v", "w1 wazuh worker v4.7.5", errcode.WrongVersion, ""},
+	{"a name in use comes first", "taken other worker 4.7.4", errcode.DuplicateName, "taken"},
+	{"no name", " wazuh worker 4.7.5", errcode.Unspecified, "node name"},
+	{"no type", "w1 wazuh  4.7.5", errcode.Unspecified, "node type"},
+	{"odd type", "w1 wazuh wor\nker 4.7.5", errcode.Unspecified, "node type"},
 }
 
 func TestMaster_RefusesHello(t *testing.T) {
@@ -80,7 +80,7 @@ func TestMaster_RefusesHello(t *testing.T) {
 			g := w.dial("10.0.0.3")
 			began := time.Now()
 			name, text := g.Ask("hello", c.hello)
-			e := fault.Parse([]byte(text))
+			e := errcode.Parse([]byte(text))
 			extra, _ := e.Extra.(string)
 			if name != "err" || e.Code != c.code || !strings.Contains(extra, c.extra) || c.extra == "" && e.Extra != nil {
 				t.Errorf("%s: %s %s", c.name, name, text)

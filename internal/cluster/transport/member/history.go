@@ -13,8 +13,8 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 )
 
 const (
@@ -31,8 +31,8 @@ const (
 type Departure struct {
 	Name, Version, Address string
 	Connected, Ended       time.Time
-	Reason                 string       // short text for operators
-	Fault                  *fault.Error // nil if the cause has no error number
+	Reason                 string         // short text for operators
+	Fault                  *errcode.Error // nil if the cause has no error number
 	Parting                Parting
 	BeforeStart            bool // the worker left before this master started; Ended is zero, or its last contact, Reason is empty
 }
@@ -44,7 +44,7 @@ type Refusal struct {
 	Version       string // version that the peer sent
 	Since, Last   time.Time
 	Times         int
-	Fault         *fault.Error
+	Fault         *errcode.Error
 }
 
 // Stranger is a peer, known only by its address, whose connections ended without a
@@ -54,9 +54,9 @@ type Stranger struct {
 	Since, Last time.Time
 	Times       int
 	Reason      string
-	Fault       *fault.Error // nil if the cause has no error number
-	WrongClock  bool         // the hello's timestamp is off by more than session.Limits.TokenAge
-	NoKey       bool         // the master has no shared key
+	Fault       *errcode.Error // nil if the cause has no error number
+	WrongClock  bool           // the hello's timestamp is off by more than session.Limits.TokenAge
+	NoKey       bool           // the master has no shared key
 }
 
 // history records the master's disconnected and refused peers.
@@ -112,8 +112,8 @@ func (m *history) departures() map[string]Departure {
 func (m *history) knewOlder(h session.Hello) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	before, err := release.Parse(m.departed[h.Name].Version)
-	r, _ := release.Parse(h.Version) // check has already validated the version
+	before, err := wazuhversion.Parse(m.departed[h.Name].Version)
+	r, _ := wazuhversion.Parse(h.Version) // check has already validated the version
 	return err == nil && before.Compare(r) < 0
 }
 
@@ -227,7 +227,7 @@ func (m *history) refuse(h session.Hello, address string, err error) {
 		evictOldest(m.refused, name, func(r Refusal) time.Time { return r.Last })
 		r = Refusal{Name: name, Since: time.Now()}
 	}
-	r.Address, r.Cluster, r.Version, r.Last, r.Fault = address, shortened(h.Cluster), shortened(h.Version), time.Now(), fault.From(err)
+	r.Address, r.Cluster, r.Version, r.Last, r.Fault = address, shortened(h.Cluster), shortened(h.Version), time.Now(), errcode.From(err)
 	r.Times++
 	m.refused[name] = r
 }
@@ -272,12 +272,12 @@ func evictOldest[T any](table map[string]T, key string, at func(T) time.Time) {
 func shortened(text string) string { return text[:min(len(text), 128)] }
 
 // numbered returns err as an error with a Wazuh error code, or nil if no code applies.
-func numbered(err error) *fault.Error {
+func numbered(err error) *errcode.Error {
 	var refused *wire.RefusedError
 	if errors.As(err, &refused) && refused.Reason == wire.ReasonToken {
-		return fault.New(fault.Decrypt, nil)
+		return errcode.New(errcode.Decrypt, nil)
 	}
-	if f, ok := errors.AsType[*fault.Error](err); ok {
+	if f, ok := errors.AsType[*errcode.Error](err); ok {
 		return f
 	}
 	return nil

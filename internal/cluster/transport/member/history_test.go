@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -62,7 +62,7 @@ func TestMaster_RemembersWhomItRefused(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		r, known := w.Refused("w1")
-		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.3.11" || r.Cluster != "wazuh" || r.Fault.Code != fault.WrongVersion ||
+		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.3.11" || r.Cluster != "wazuh" || r.Fault.Code != errcode.WrongVersion ||
 			!r.Since.Equal(first) || !r.Last.Equal(first.Add(2*time.Second)) {
 			t.Errorf("%+v, %v", r, known)
 		}
@@ -89,7 +89,7 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		list := w.Undecryptable()
-		if len(list) != 2 || list[0].Address != "10.0.0.4" || list[0].Times != 2 || list[0].Fault == nil || list[0].Fault.Code != fault.Decrypt {
+		if len(list) != 2 || list[0].Address != "10.0.0.4" || list[0].Times != 2 || list[0].Fault == nil || list[0].Fault.Code != errcode.Decrypt {
 			t.Errorf("%+v", list)
 		}
 	})
@@ -103,7 +103,7 @@ func TestMemory_Bound(t *testing.T) {
 		for i := range 2 * maxRemembered {
 			name := fmt.Sprint("w", i)
 			m.left(&member{name: name, session: new(session.Session)}, nil, 0)
-			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", fault.New(fault.WrongCluster, nil))
+			m.refuse(session.Hello{Name: name, Cluster: strings.Repeat("c", 1000)}, "a", errcode.New(errcode.WrongCluster, nil))
 			m.stranger(name, errors.New("x"), false)
 			m.stranger(name, &wire.RefusedError{Command: "hello", Reason: wire.ReasonToken}, false)
 			time.Sleep(time.Millisecond)
@@ -145,10 +145,10 @@ func TestWorker_Problem(t *testing.T) {
 func TestWorker_ProblemHasItsNumber(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*WorkerConfig)
-		code   fault.Code
+		code   errcode.Code
 		text   string
 	}{
-		"refused":   {func(c *WorkerConfig) { c.Hello.Version = "4.3.11" }, fault.WrongVersion, "the master refuses this worker: Error 3031"},
+		"refused":   {func(c *WorkerConfig) { c.Hello.Version = "4.3.11" }, errcode.WrongVersion, "the master refuses this worker: Error 3031"},
 		"other key": {func(c *WorkerConfig) { c.Session.Key, _ = wire.NewKey(strings.Repeat("x", 32)) }, 0, "without a reply"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -159,7 +159,7 @@ func TestWorker_ProblemHasItsNumber(t *testing.T) {
 				if !strings.Contains(problem.Text, c.text) || problem.Remedy == "" {
 					t.Errorf("%+v", problem)
 				}
-				if c.code != 0 && !fault.Has(problem.Err, c.code) {
+				if c.code != 0 && !errcode.Has(problem.Err, c.code) {
 					t.Errorf("%v", problem.Err)
 				}
 			})

@@ -13,8 +13,8 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/logging"
@@ -25,7 +25,7 @@ import (
 type MasterConfig struct {
 	NodeName string
 	Cluster  string
-	Release  *release.Current // the master's own release; workers may have any supported release
+	Release  *wazuhversion.Current // the master's own release; workers may have any supported release
 	Session  session.Config
 	Limits   AdmissionLimits
 
@@ -42,10 +42,10 @@ type MasterConfig struct {
 	// Chooser, if set, replaces Release with a version that can change. Workers may then
 	// adopt the master's version, and the master adapts to its workers' versions unless its
 	// own is fixed.
-	Chooser *release.Chooser
+	Chooser *wazuhversion.Chooser
 	Settle  time.Duration // how long a new master waits for workers before it raises its version; 0 means 30 s
 	// Commit, if set, must succeed before the master presents a new version.
-	Commit func(context.Context, release.Release) error
+	Commit func(context.Context, wazuhversion.Release) error
 
 	Log     *slog.Logger
 	Metrics *status.Registry
@@ -213,7 +213,7 @@ func (m *Master) serveConn(ctx context.Context, conn net.Conn, v *visitor) {
 	if err != nil {
 		m.cfg.Metrics.Inc(refusedTotal, "hello")
 		m.history.refuse(h, hostOf(conn.RemoteAddr()), err)
-		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(fault.From(err).Error()), address(conn), m.refusalHint(h, err))
+		m.strangers.Log(stranger, slog.LevelError, "Internal error processing request 'b'hello'': "+logging.Quote(errcode.From(err).Error()), address(conn), m.refusalHint(h, err))
 		s.Refuse(h, err)
 		return
 	}
@@ -306,7 +306,7 @@ func (m *Master) register(ctx context.Context, h session.Hello, s *session.Sessi
 			return w, nil
 		}
 		if old.alive(ctx, m.cfg.ProbeTimeout) {
-			return nil, fault.New(fault.DuplicateName, h.Name)
+			return nil, errcode.New(errcode.DuplicateName, h.Name)
 		}
 		m.memberLog(h.Name).Warn("The worker has connected again and its old connection does not answer. Disconnecting the old one.")
 		old.session.Close(errReplaced)

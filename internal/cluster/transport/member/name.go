@@ -5,7 +5,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -15,7 +15,7 @@ var nodeType = lazyregexp.New(`^[A-Za-z0-9_-]{1,32}$`)
 // nil if the name is valid.
 func CheckName(name string) error {
 	if err := config.CheckWorkerName(name); err != nil {
-		return fault.New(fault.Unspecified, err.Error())
+		return errcode.New(errcode.Unspecified, err.Error())
 	}
 	return nil
 }
@@ -28,7 +28,7 @@ func CheckName(name string) error {
 // register later probes the old connection to decide which one keeps it.
 func (m *Master) check(h session.Hello) error {
 	if h.Name == m.cfg.NodeName {
-		return fault.New(fault.SameAsMaster, nil)
+		return errcode.New(errcode.SameAsMaster, nil)
 	}
 	if err := CheckName(h.Name); err != nil {
 		return err
@@ -36,14 +36,14 @@ func (m *Master) check(h session.Hello) error {
 	var err error
 	switch {
 	case h.Cluster != m.cfg.Cluster:
-		err = fault.New(fault.WrongCluster, nil)
+		err = errcode.New(errcode.WrongCluster, nil)
 	case !m.speaks(h.Version):
-		err = fault.New(fault.WrongVersion, nil)
+		err = errcode.New(errcode.WrongVersion, nil)
 	case !nodeType.MatchString(h.Type):
-		err = fault.New(fault.Unspecified, fmt.Sprintf("node type %.32q: 1 to 32 letters, digits, '_', '-'", h.Type))
+		err = errcode.New(errcode.Unspecified, fmt.Sprintf("node type %.32q: 1 to 32 letters, digits, '_', '-'", h.Type))
 	}
 	if err != nil && m.members.has(h.Name) {
-		return fault.New(fault.DuplicateName, h.Name)
+		return errcode.New(errcode.DuplicateName, h.Name)
 	}
 	return err
 }

@@ -9,14 +9,14 @@ import (
 	"syscall"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/status"
 )
 
 // Problem returns why the worker isn't connected to its master. It is the zero value
 // while the worker is connected, and before its first attempt. Problem.Err is a
-// *fault.Error or nil.
+// *errcode.Error or nil.
 func (w *Worker) Problem() status.Problem { return w.problem.Problem() }
 
 // MasterAddress returns the host and port that the worker connects to.
@@ -28,7 +28,7 @@ func (w *Worker) configuredAddress() string {
 
 // fail records why the connection to the master failed and what the operator can do
 // about it. f is the numbered Wazuh error, or nil if there is none.
-func (w *Worker) fail(text, remedy string, f *fault.Error) {
+func (w *Worker) fail(text, remedy string, f *errcode.Error) {
 	var err error
 	if f != nil {
 		err = f
@@ -57,11 +57,11 @@ func sentence(text string) string { return strings.ToUpper(text[:1]) + text[1:] 
 func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	var remote *session.RemoteError
 	switch {
-	case try.isRefused(fault.WrongVersion) && errors.As(try.refused, &remote):
+	case try.isRefused(errcode.WrongVersion) && errors.As(try.refused, &remote):
 		fact, remedy := w.versionAdvice(try)
 		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, sentence(remedy), remote.Fault)
-	case try.isRefused(fault.InvalidNodeName) && errors.As(try.refused, &remote):
-		w.fail("the master refuses this worker: "+remote.Error()+"; "+release.DottedName, sentence(release.RenameRemedy(try.hello.Name)), remote.Fault)
+	case try.isRefused(errcode.InvalidNodeName) && errors.As(try.refused, &remote):
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+wazuhversion.DottedName, sentence(wazuhversion.RenameRemedy(try.hello.Name)), remote.Fault)
 	case errors.As(try.refused, &remote):
 		if cause, remedy, ok := SplitRefusal(remote.Fault); ok {
 			w.fail("the master refuses this worker: "+cause, remedy, nil)
@@ -69,7 +69,7 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 		}
 		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
 	case try.refused != nil:
-		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", fault.From(try.refused))
+		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", errcode.From(try.refused))
 	case try.held:
 		w.fail("it waits and closes the connection without a reply, probably because no master is elected", noMasterRemedy, nil)
 	case !try.welcome && isClosed(err):
@@ -79,7 +79,7 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	case errors.Is(err, io.EOF):
 		w.fail("the master closed the connection", "It has probably stopped or is restarting.", nil)
 	case errors.Is(err, errSilent):
-		w.fail("the master did not answer keep-alives", fault.RequestTimeout.Advice(), fault.New(fault.RequestTimeout, nil))
+		w.fail("the master did not answer keep-alives", errcode.RequestTimeout.Advice(), errcode.New(errcode.RequestTimeout, nil))
 	default:
 		w.fail(connectionText(err), "", numbered(err))
 	}

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/peertest"
 	"testudo/internal/testkit/recording"
 )
@@ -173,8 +173,8 @@ func sameText(name, got, want string) bool {
 	if name != "err" {
 		return false
 	}
-	a, b := fault.Parse([]byte(got)), fault.Parse([]byte(want))
-	return a.Code == fault.Unspecified && b.Code == a.Code && a.Class == b.Class
+	a, b := errcode.Parse([]byte(got)), errcode.Parse([]byte(want))
+	return a.Code == errcode.Unspecified && b.Code == a.Code && a.Class == b.Class
 }
 
 // refusedOnly checks that our node answered "unknown command".

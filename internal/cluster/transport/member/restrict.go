@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // workerCommands lists the commands that a restricted worker may send to its master
@@ -29,7 +29,7 @@ var workerCommands = []string{
 	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
 	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err", "t_gr_sub",
 	"t_sightings", "t_logins", "t_dropped", "t_ask_me",
-	// the data of an agent that has left a node; stay.Keeper refuses that of a connected one
+	// the data of an agent that has left a node; datamove.Keeper refuses that of a connected one
 	"t_data",
 	// the state of the nodes; t_restart gives a restricted worker only its report, and t_balance
 	// also lets it drain itself
@@ -57,6 +57,6 @@ func HasDecisionOn(command string) bool {
 // restrict closes the commands that aren't a worker's work, if the peer of s is restricted.
 func (m *Master) restrict(s *session.Session, mux *session.Mux) {
 	if s.PeerIsRestricted() {
-		mux.Restrict(workerCommands, fault.RunOnMaster(m.cfg.NodeName))
+		mux.Restrict(workerCommands, errcode.RunOnMaster(m.cfg.NodeName))
 	}
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 )
 
@@ -23,7 +23,7 @@ func TestRestrict_NewCommandsAreClosed(t *testing.T) {
 		r, ends := newRegister(t), newSessions()
 		w := newWorld(t, r.serve, future{})
 		w.startWorker("joined", with(r.issue(t, nil, "joined", identity.Worker)), ends)
-		if _, err := (<-ends.begun).Request(t.Context(), "t_future", nil); !fault.Has(err, fault.NotForWorkers) {
+		if _, err := (<-ends.begun).Request(t.Context(), "t_future", nil); !errcode.Has(err, errcode.NotForWorkers) {
 			t.Errorf("a joined worker: %v", err)
 		}
 		w.startWorker("old", func(*WorkerConfig) {}, ends)

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
@@ -36,8 +36,8 @@ const (
 type rise struct {
 	raising  sync.Mutex // held while a new version is chosen and put into effect
 	failures logging.Recurring
-	warned   release.Release // the last pending version that was logged
-	older    []Peer          // the result of olderWorkers at the last check
+	warned   wazuhversion.Release // the last pending version that was logged
+	older    []Peer               // the result of olderWorkers at the last check
 
 	mu        sync.Mutex
 	followers map[string]bool // the known workers that follow the master's version
@@ -51,9 +51,9 @@ func (r *rise) addFollower(name string) {
 
 // Peer is a worker with a version of its own: it doesn't adopt the master's.
 type Peer struct {
-	Name    string          `json:"name"`
-	Version release.Release `json:"version"`
-	Absent  bool            `json:"absent,omitempty"`
+	Name    string               `json:"name"`
+	Version wazuhversion.Release `json:"version"`
+	Absent  bool                 `json:"absent,omitempty"`
 
 	unsure bool      // it has just connected, and may still say that it adopts the master's version
 	counts time.Time // if connected, when it may begin to raise the master's version
@@ -73,7 +73,7 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 	add := func(p Peer, version string, follows bool) {
 		if follows {
 			following[p.Name] = true
-		} else if r, err := release.Parse(version); err == nil && r.IsSupported() {
+		} else if r, err := wazuhversion.Parse(version); err == nil && r.IsSupported() {
 			p.Version = r
 			peers = append(peers, p)
 		}
@@ -111,9 +111,9 @@ func (m *Master) hasNewHome() bool {
 // Rise is a pending increase of the master's version, due because its workers run newer
 // releases.
 type Rise struct {
-	To     release.Release `json:"to"`
-	Worker string          `json:"worker"`
-	At     time.Time       `json:"at,omitzero"` // when it happens; zero if the operator must make the change
+	To     wazuhversion.Release `json:"to"`
+	Worker string               `json:"worker"`
+	At     time.Time            `json:"at,omitzero"` // when it happens; zero if the operator must make the change
 }
 
 // Describe returns the pending change and the operator's options, each in lower case and
@@ -204,7 +204,7 @@ func (m *Master) followWorkers(ctx context.Context) {
 // takeFirstVersion gives a fresh master the release of its first worker. A master is fresh
 // if it has a new home, still has its initial version, and knows no other worker.
 func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
-	r, _ := release.Parse(h.Version) // check has already validated the version
+	r, _ := wazuhversion.Parse(h.Version) // check has already validated the version
 	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 || r.IsLaterSeries() || !m.hasNewHome() {
 		return
 	}
@@ -216,7 +216,7 @@ func (m *Master) takeFirstVersion(ctx context.Context, h session.Hello) {
 }
 
 // raise makes r the master's version, if it is newer.
-func (m *Master) raise(ctx context.Context, r release.Release) {
+func (m *Master) raise(ctx context.Context, r wazuhversion.Release) {
 	if !m.cfg.Chooser.IsAuto() || r.Compare(m.cfg.Release.Get()) <= 0 {
 		return
 	}
@@ -226,5 +226,5 @@ func (m *Master) raise(ctx context.Context, r release.Release) {
 			return
 		}
 	}
-	m.cfg.Chooser.Learn(r, release.FromWorkers)
+	m.cfg.Chooser.Learn(r, wazuhversion.FromWorkers)
 }

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 )
 
 // search is a worker's state while it guesses the master's version. Wazuh and earlier
@@ -17,8 +17,8 @@ import (
 // (docs/reference/wazuh.md#the-version-that-a-node-presents). The zero value means that no
 // search is running.
 type search struct {
-	next     release.Release   // the version to send in the next hello
-	untried  []release.Release // the versions not yet tried in this round
+	next     wazuhversion.Release   // the version to send in the next hello
+	untried  []wazuhversion.Release // the versions not yet tried in this round
 	refusals int
 	quick    int  // number of refusals in the first round, which get only a short pause
 	hurry    bool // the next pause is short
@@ -45,21 +45,21 @@ const askTime = 5 * time.Second
 // askVersion asks a master that has refused the hello for its version, and returns the zero
 // value on failure. This works because a Wazuh master keeps the connection open and still
 // answers get_nodes (docs/internals/wire.md#hello).
-func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Release {
+func (w *Worker) askVersion(ctx context.Context, s *session.Session) wazuhversion.Release {
 	if w.cfg.Chooser == nil || w.search.refusals > 0 && !w.search.ask {
-		return release.Release{}
+		return wazuhversion.Release{}
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	answer, err := s.Request(ctx, "get_nodes", []byte(`{"filter_type": "master"}`))
 	var nodes struct {
 		Items []struct {
-			Type    string          `json:"type"`
-			Version release.Release `json:"version"`
+			Type    string               `json:"type"`
+			Version wazuhversion.Release `json:"version"`
 		} `json:"items"`
 	}
 	if err != nil || json.Unmarshal(answer, &nodes) != nil || len(nodes.Items) == 0 || nodes.Items[0].Type != "master" {
-		return release.Release{}
+		return wazuhversion.Release{}
 	}
 	return nodes.Items[0].Version
 }
@@ -68,7 +68,7 @@ func (w *Worker) askVersion(ctx context.Context, s *session.Session) release.Rel
 // attempt is likely to succeed, and false if the refusal should be reported to the
 // operator.
 func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
-	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != release.Release{}
+	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != wazuhversion.Release{}
 	if !chooser.IsAuto() || isNamed && !try.master.IsSupported() {
 		*s = search{}
 		if isNamed && chooser != nil {
@@ -77,14 +77,14 @@ func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
 		return false
 	}
 	s.refusals++
-	tried, _ := release.Parse(try.hello.Version)
+	tried, _ := wazuhversion.Parse(try.hello.Version)
 	if len(s.untried) == 0 {
 		own := chooser.Choice()
-		nextPatch := release.Release{Major: own.Presented.Major, Minor: own.Presented.Minor, Patch: own.Presented.Patch + 1}
-		s.untried = release.Candidates(own.Presented, own.Installed, release.Baseline, release.Newest, nextPatch)
+		nextPatch := wazuhversion.Release{Major: own.Presented.Major, Minor: own.Presented.Minor, Patch: own.Presented.Patch + 1}
+		s.untried = wazuhversion.Candidates(own.Presented, own.Installed, wazuhversion.Baseline, wazuhversion.Newest, nextPatch)
 		s.quick = len(s.untried)
 	}
-	s.untried = slices.DeleteFunc(s.untried, func(r release.Release) bool { return r == tried })
+	s.untried = slices.DeleteFunc(s.untried, func(r wazuhversion.Release) bool { return r == tried })
 	hopeful = s.refusals < s.quick
 	s.hurry, s.ask = hopeful, isNamed || !hopeful
 	switch {
@@ -109,8 +109,8 @@ func (w *Worker) versionAdvice(try *attempt) (fact, remedy string) {
 	switch {
 	case try.hopeful:
 		return "this node is looking for the master's version", "wait a minute, or set version in etc/testudo.yaml to the master's"
-	case try.master != release.Release{}:
-		return fmt.Sprintf("the master has version %s, and we present %s", try.master, try.hello.Version), release.RefusalRemedy(try.master)
+	case try.master != wazuhversion.Release{}:
+		return fmt.Sprintf("the master has version %s, and we present %s", try.master, try.hello.Version), wazuhversion.RefusalRemedy(try.master)
 	case w.cfg.Chooser.IsAuto():
 		return "the master accepts none of the releases that this Testudo knows", "set version in etc/testudo.yaml to the master's, and restart the node"
 	}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -23,7 +23,7 @@ func connectionText(err error) string {
 	var system syscall.Errno
 	switch {
 	case errors.As(err, &refused) && refused.Reason == wire.ReasonToken:
-		return fault.New(fault.Decrypt, nil).Error()
+		return errcode.New(errcode.Decrypt, nil).Error()
 	case errors.As(err, &refused):
 		return "frame refused: " + refused.Reason
 	case errors.Is(err, session.ErrNoHello):

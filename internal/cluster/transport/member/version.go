@@ -6,33 +6,33 @@ import (
 	"slices"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/logging"
 )
 
 // speaks reports whether the master accepts a worker of this version: a supported one, or
 // the master's own.
 func (m *Master) speaks(version string) bool {
-	r, err := release.Parse(version)
+	r, err := wazuhversion.Parse(version)
 	return err == nil && (r.IsSupported() || r == m.cfg.Release.Get())
 }
 
 // refusalHint explains error 3031 in the master's log. It is empty for other errors.
 func (m *Master) refusalHint(h session.Hello, err error) slog.Attr {
-	if fault.From(err).Code != fault.WrongVersion {
+	if errcode.From(err).Code != errcode.WrongVersion {
 		return slog.Attr{}
 	}
 	return slog.String("hint", fmt.Sprintf("the worker %s has version %s, but this master accepts only %s",
-		h.Name, logging.Quote(shortened(h.Version)), release.SupportedRange))
+		h.Name, logging.Quote(shortened(h.Version)), wazuhversion.SupportedRange))
 }
 
 // warnOfUntested logs the first worker whose release is newer than any that Testudo knows.
 func (m *Master) warnOfUntested(h session.Hello) {
-	if r, _ := release.Parse(h.Version); r.IsUntested() && r != m.cfg.Release.Get() {
+	if r, _ := wazuhversion.Parse(h.Version); r.IsUntested() && r != m.cfg.Release.Get() {
 		m.untested.Do(func() {
 			m.memberLog(h.Name).Warn(fmt.Sprintf("The worker has version %s, which this Testudo wasn't tested with. "+
-				"It is treated like %s; upgrade Testudo if something fails.", r, release.Newest))
+				"It is treated like %s; upgrade Testudo if something fails.", r, wazuhversion.Newest))
 		})
 	}
 }
@@ -68,7 +68,7 @@ func (m *Master) warnOfOlder(peers []Peer) {
 
 // DescribeOlder returns two texts: how the OlderWorkers affect agents, and what the
 // operator can do. Both are in lower case and have no full stop.
-func DescribeOlder(workers string, own release.Release) (text, remedy string) {
+func DescribeOlder(workers string, own wazuhversion.Release) (text, remedy string) {
 	return fmt.Sprintf("this master admits agents up to %d.%d, but by default a worker refuses agents that are newer than itself: %s", own.Major, own.Minor, workers),
 		"upgrade the worker, send newer agents to other nodes, or set <agents><allow_higher_versions> to yes in <remote> and <auth> of the worker's etc/ossec.conf"
 }

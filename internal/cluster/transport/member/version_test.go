@@ -16,19 +16,19 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/testkit/peertest"
 )
 
 // newChooser returns the Chooser of a node that starts in dir.
-func newChooser(t *testing.T, dir, setting string) *release.Chooser {
+func newChooser(t *testing.T, dir, setting string) *wazuhversion.Chooser {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Join(dir, filepath.Dir(layout.SavedVersion)), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	c, err := release.NewChooser(release.ChooserConfig{Home: dir, Setting: setting, Log: slog.New(slog.DiscardHandler)})
+	c, err := wazuhversion.NewChooser(wazuhversion.ChooserConfig{Home: dir, Setting: setting, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func pass(d time.Duration) {
 	synctest.Wait()
 }
 
-func wantPresented(t *testing.T, c *release.Chooser, want string) {
+func wantPresented(t *testing.T, c *wazuhversion.Chooser, want string) {
 	t.Helper()
 	if got := c.Presented.Get().String(); got != want {
 		t.Errorf("the node presents %s, want %s", got, want)
@@ -55,7 +55,7 @@ func (w *world) joinAs(name, version string) *peertest.Peer {
 	return g
 }
 
-func (w *world) startChoosing(name, setting string) (*testWorker, *release.Chooser) {
+func (w *world) startChoosing(name, setting string) (*testWorker, *wazuhversion.Chooser) {
 	c := newChooser(w.t, w.t.TempDir(), setting)
 	return w.startWorker(name, func(cfg *WorkerConfig) { cfg.Chooser = c }), c
 }
@@ -73,8 +73,8 @@ func (w *world) wantVersions(want string) {
 }
 
 // autoWorld starts a master without a fixed version in dir.
-func autoWorld(t *testing.T, dir string) (*world, *release.Chooser) {
-	c := newChooser(t, dir, release.Auto)
+func autoWorld(t *testing.T, dir string) (*world, *wazuhversion.Chooser) {
+	c := newChooser(t, dir, wazuhversion.Auto)
 	return newWorld(t, func(cfg *MasterConfig) { cfg.Chooser, cfg.MaxSilence = c, time.Hour }), c
 }
 
@@ -97,14 +97,14 @@ func TestMaster_AcceptsEverySupportedRelease(t *testing.T) {
 func TestMaster_OfANewHomeNamesOlderWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
-		if err := errors.Join(os.Mkdir(filepath.Join(dir, "etc"), 0o700), os.WriteFile(filepath.Join(dir, release.FirstPath), release.First(dir), 0o600)); err != nil {
+		if err := errors.Join(os.Mkdir(filepath.Join(dir, "etc"), 0o700), os.WriteFile(filepath.Join(dir, wazuhversion.FirstPath), wazuhversion.First(dir), 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		w, c := autoWorld(t, dir)
 		w.joinAs("first", "4.7.5")
 		w.joinAs("admits-all", "4.4.5")
 		w.joinAs("same-series", "4.14.1")
-		w.startChoosing("follower", release.Auto)
+		w.startChoosing("follower", wazuhversion.Auto)
 		pass(time.Minute)
 		w.joinAs("late", "4.13.1")
 		pass(time.Minute)
@@ -122,7 +122,7 @@ func TestMaster_RisesWithItsLastWorker(t *testing.T) {
 		w, c := autoWorld(t, t.TempDir())
 		a := w.joinAs("a", "4.9.2")
 		wantPresented(t, c, "4.9.2")
-		follower, followed := w.startChoosing("t", release.Auto)
+		follower, followed := w.startChoosing("t", wazuhversion.Auto)
 		gone := w.joinAs("gone", "4.9.2")
 		w.joinAs("b", "4.14.7")
 		pass(time.Minute)
@@ -159,10 +159,10 @@ func TestMaster_RisesWithItsLastWorker(t *testing.T) {
 func TestMaster_IgnoresItsFollowers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, c := autoWorld(t, t.TempDir())
-		w.startChoosing("first", release.Auto)
+		w.startChoosing("first", wazuhversion.Auto)
 		synctest.Wait()
-		newer := newChooser(t, t.TempDir(), release.Auto)
-		newer.Learn(release.Newest, release.FromMaster)
+		newer := newChooser(t, t.TempDir(), wazuhversion.Auto)
+		newer.Learn(wazuhversion.Newest, wazuhversion.FromMaster)
 		w.startWorker("newer", func(cfg *WorkerConfig) { cfg.Chooser = newer })
 		pass(time.Minute)
 		wantPresented(t, c, "4.7.5")
@@ -180,12 +180,12 @@ func TestMaster_IgnoresItsFollowers(t *testing.T) {
 
 // usedWorld starts a master in a home that an earlier Testudo has already used. It sets a
 // long CheckEvery, so that few timers fire.
-func usedWorld(t *testing.T) (*world, *release.Chooser) {
+func usedWorld(t *testing.T) (*world, *wazuhversion.Chooser) {
 	dir := t.TempDir()
 	if err := os.MkdirAll(filepath.Join(dir, "queue/db/cluster.db"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	c := newChooser(t, dir, release.Auto)
+	c := newChooser(t, dir, wazuhversion.Auto)
 	return newWorld(t, func(cfg *MasterConfig) { cfg.Chooser, cfg.CheckEvery = c, 2*probation }), c
 }
 
@@ -236,7 +236,7 @@ func TestMaster_AfterARestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, _ := autoWorld(t, dir)
 		w.joinAs("old", "4.9.2")
-		w.startChoosing("follower", release.Auto)
+		w.startChoosing("follower", wazuhversion.Auto)
 		synctest.Wait()
 	})
 	// Restart the master without its full list of workers, as after an election.
@@ -255,9 +255,9 @@ func TestMaster_AfterARestart(t *testing.T) {
 func TestMaster_CommitsItsVersionFirst(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		var works atomic.Bool
-		c := newChooser(t, t.TempDir(), release.Auto)
+		c := newChooser(t, t.TempDir(), wazuhversion.Auto)
 		w := newWorld(t, func(cfg *MasterConfig) {
-			cfg.Chooser, cfg.Commit = c, func(context.Context, release.Release) error {
+			cfg.Chooser, cfg.Commit = c, func(context.Context, wazuhversion.Release) error {
 				if !works.Load() {
 					return errors.New("no majority")
 				}
@@ -317,9 +317,9 @@ func (m *strictMaster) serve(g *peertest.Peer) {
 			m.open, m.hellos = g, append(m.hellos, version)
 			reply = session.OK("Client added")
 			if strings.Contains(strings.Fields(string(f.Payload))[0], ".") {
-				reply = session.ErrorReply(fault.New(fault.InvalidNodeName, nil))
+				reply = session.ErrorReply(errcode.New(errcode.InvalidNodeName, nil))
 			} else if version != m.version {
-				reply = session.ErrorReply(fault.New(fault.WrongVersion, nil))
+				reply = session.ErrorReply(errcode.New(errcode.WrongVersion, nil))
 			}
 		case f.Command == "get_nodes" && m.tells:
 			reply = session.OK(`{"totalItems": 1, "items": [{"name": "m", "type": "master", "version": "` + m.version + `", "ip": "10.0.0.1"}]}`)
@@ -348,7 +348,7 @@ func (m *strictMaster) tried() []string {
 func TestWorker_AsksForTheVersion(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, m := newStrictMaster(t, "4.11.2", true)
-		worker, c := w.startChoosing("w1", release.Auto)
+		worker, c := w.startChoosing("w1", wazuhversion.Auto)
 		for _, version := range []string{"4.11.2", "4.14.9", "4.9.2"} {
 			if version != "4.11.2" {
 				m.become(version)
@@ -365,7 +365,7 @@ func TestWorker_AsksForTheVersion(t *testing.T) {
 func TestWorker_TriesTheKnownReleases(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, m := newStrictMaster(t, "4.8.1", false)
-		worker, c := w.startChoosing("w1", release.Auto)
+		worker, c := w.startChoosing("w1", wazuhversion.Auto)
 		pass(10 * time.Second)
 		if p := worker.Problem(); len(m.tried()) > 11 || !strings.Contains(p.Text, "looking for the master's version") {
 			t.Errorf("after 10 s: tried %v; %+v", m.tried(), p)
@@ -391,7 +391,7 @@ func TestWorker_TriesTheKnownReleases(t *testing.T) {
 func TestWorker_ExplainsARefusedName(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w, _ := newStrictMaster(t, "4.14.7", true)
-		worker, c := w.startChoosing("w1.example", release.Auto)
+		worker, c := w.startChoosing("w1.example", wazuhversion.Auto)
 		pass(time.Minute)
 		const remedy = "without a dot, such as w1-example"
 		worker.lines.Want(t, "Error 3060", remedy)
@@ -404,7 +404,7 @@ func TestWorker_ExplainsARefusedName(t *testing.T) {
 func TestWorker_SaysWhichVersionTheMasterHas(t *testing.T) {
 	for _, tt := range []struct{ setting, master, remedy string }{
 		{"4.7.5", "4.14.7", "to auto or 4.14.7"},
-		{release.Auto, "5.0.0", "a master that Testudo supports"},
+		{wazuhversion.Auto, "5.0.0", "a master that Testudo supports"},
 	} {
 		inBubble(t, func(t *testing.T) {
 			w, m := newStrictMaster(t, tt.master, true)

@@ -13,9 +13,9 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -37,7 +37,7 @@ type WorkerConfig struct {
 
 	// Chooser, if set, selects the version that the worker sends in Hello. It also learns
 	// the master's version.
-	Chooser *release.Chooser
+	Chooser *wazuhversion.Chooser
 
 	// Finder, if set, chooses the address of each attempt.
 	Finder Finder
@@ -150,12 +150,12 @@ type attempt struct {
 	held     bool          // the peer closed the connection after at least heldTime, without an answer
 
 	hello   session.Hello
-	master  release.Release // the version that the master reported after error 3031; otherwise zero
-	hopeful bool            // after error 3031, the worker has another version to try
+	master  wazuhversion.Release // the version that the master reported after error 3031; otherwise zero
+	hopeful bool                 // after error 3031, the worker has another version to try
 }
 
 // isRefused reports whether the master answered the hello with this error.
-func (a *attempt) isRefused(code fault.Code) bool {
+func (a *attempt) isRefused(code errcode.Code) bool {
 	remote, ok := errors.AsType[*session.RemoteError](a.refused)
 	return ok && remote.Fault.Code == code
 }
@@ -221,9 +221,9 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	switch {
 	case try.welcome:
 		w.search = search{}
-	case try.isRefused(fault.WrongVersion):
+	case try.isRefused(errcode.WrongVersion):
 		try.hopeful = w.chooseNext(try)
-	case try.isRefused(fault.InvalidNodeName) && w.cfg.Chooser != nil:
+	case try.isRefused(errcode.InvalidNodeName) && w.cfg.Chooser != nil:
 		w.cfg.Chooser.NameRefused(try.hello.Name)
 	}
 	switch w.renewed = errors.Is(err, errReconnect); {
@@ -250,7 +250,7 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 		if !errors.Is(err, session.ErrClosed) {
 			try.refused = err
 		}
-		if try.isRefused(fault.WrongVersion) {
+		if try.isRefused(errcode.WrongVersion) {
 			try.master = w.askVersion(ctx, s)
 		}
 		return fmt.Errorf("hello: %w", err)
@@ -316,7 +316,7 @@ func (w *Worker) explain(err error, try *attempt) {
 		}
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+text+".", hint...)
 	case try.refused != nil:
-		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(fault.From(try.refused).Error())+".",
+		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+logging.Quote(errcode.From(try.refused).Error())+".",
 			slog.String("hint", "it accepts connections but does not answer hello"))
 	case try.held:
 		w.trouble.Fail(log, slog.LevelWarn, "The master closed the connection",
@@ -358,18 +358,18 @@ func (w *Worker) unreachable(line string, detail slog.Attr) {
 }
 
 // hint returns advice for a refused hello, as log attributes.
-func (w *Worker) hint(f *fault.Error, try *attempt) []slog.Attr {
+func (w *Worker) hint(f *errcode.Error, try *attempt) []slog.Attr {
 	h := try.hello
 	switch f.Code {
-	case fault.DuplicateName:
+	case errcode.DuplicateName:
 		return []slog.Attr{slog.String("hint", "another live worker is connected under the name "+h.Name+"; give each worker its own node_name")}
-	case fault.SameAsMaster:
+	case errcode.SameAsMaster:
 		return []slog.Attr{slog.String("hint", "this worker's node_name is the master's own")}
-	case fault.WrongCluster:
+	case errcode.WrongCluster:
 		return []slog.Attr{slog.String("hint", "the master has a different cluster name; ours is "+h.Cluster)}
-	case fault.InvalidNodeName:
-		return []slog.Attr{slog.String("hint", release.DottedName+"; "+release.RenameRemedy(h.Name))}
-	case fault.WrongVersion:
+	case errcode.InvalidNodeName:
+		return []slog.Attr{slog.String("hint", wazuhversion.DottedName+"; "+wazuhversion.RenameRemedy(h.Name))}
+	case errcode.WrongVersion:
 		return []slog.Attr{w.versionHint(try)}
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // OnWorker says what a worker does with a command.
@@ -54,7 +54,7 @@ func (h Handlers) Answer(ctx context.Context, name string, payload []byte) ([]by
 
 // Unknown returns the error that a client gets from a node that lacks a command.
 func Unknown(name string) error {
-	return fault.New(fault.RemoteText, session.UnknownCommand(name).Error())
+	return errcode.New(errcode.RemoteText, session.UnknownCommand(name).Error())
 }
 
 // Spec returns the declaration without its types.

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/installation/fault"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -72,12 +72,12 @@ func (s *Session) WaitPeerHas(ctx context.Context, feature string) bool {
 
 // PeerRelease returns the release that a Testudo master announced in the introduction. ok
 // is false if the peer has named none.
-func (s *Session) PeerRelease() (r release.Release, ok bool) {
+func (s *Session) PeerRelease() (r wazuhversion.Release, ok bool) {
 	c := s.peer.Load()
 	if c == nil {
 		return r, false
 	}
-	r, err := release.Parse(c.Version)
+	r, err := wazuhversion.Parse(c.Version)
 	return r, err == nil
 }
 
@@ -143,7 +143,7 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 	if !ok || !json.Valid(text) {
 		return Reply{}, errors.New("task and error JSON expected")
 	}
-	remote := &RemoteError{Command: "cancel_task", Fault: fault.Parse(text)}
+	remote := &RemoteError{Command: "cancel_task", Fault: errcode.Parse(text)}
 	line := "The task was requested to be canceled but no task_id was received: "
 	if s.transfers.cancel(string(task), remote) {
 		line = "The task was canceled due to the following error on the remote node: "

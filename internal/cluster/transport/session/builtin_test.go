@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestIntroduce(t *testing.T) {
@@ -61,7 +61,7 @@ func TestIntroduce_Answer(t *testing.T) {
 
 func TestCancel(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
-	text := string(fault.New(fault.ReceiveTimeout, nil).JSON())
+	text := string(errcode.New(errcode.ReceiveTimeout, nil).JSON())
 	for _, task := range []string{"None", "b9e8f8a5-unknown", ""} {
 		if got := fx.p.OK("cancel_task", task+" "+text); got != "Request received correctly" {
 			t.Errorf("task %q: %q", task, got)

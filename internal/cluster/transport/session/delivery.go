@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
 )
 
@@ -72,7 +72,7 @@ func (d *Delivery) Session() *Session { return d.session }
 // Wait returns the complete package, which the caller must close. Call it only once.
 //
 // If no upload makes progress for limit, Wait cancels the transfer and returns
-// fault.ReceiveTimeout. It returns a *RemoteError if the peer reports a failure, and
+// errcode.ReceiveTimeout. It returns a *RemoteError if the peer reports a failure, and
 // ErrSuperseded if the peer announces a newer package.
 func (d *Delivery) Wait(ctx context.Context, limit time.Duration) (*Upload, error) {
 	last := time.Now()
@@ -98,7 +98,7 @@ func (d *Delivery) Wait(ctx context.Context, limit time.Duration) (*Upload, erro
 // giveUp ends a stalled delivery and sends cancel_task to the peer. If the peer later
 // reports the package as complete, it gets an "unknown task" error.
 func (d *Delivery) giveUp(ctx context.Context) (*Upload, error) {
-	late := fault.New(fault.ReceiveTimeout, nil)
+	late := errcode.New(errcode.ReceiveTimeout, nil)
 	u, err := d.claim(late)
 	if !errors.Is(err, late) {
 		return u, err // the delivery ended just before the timeout
@@ -230,7 +230,7 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 	if s.ctx.Err() != nil { // the end of the session has dropped the delivery
 		return Reply{}, ErrClosed
 	}
-	return Reply{}, fault.New(fault.UnknownTask, string(task[:min(len(task), maxTask)]))
+	return Reply{}, errcode.New(errcode.UnknownTask, string(task[:min(len(task), maxTask)]))
 }
 
 // fail handles the command kind+"_r", the peer's report of a failed transfer. The
@@ -238,7 +238,7 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 // deliveries of this kind fail, whichever task is named.
 func (t *deliveries) fail(s *Session, kind string, payload []byte) (Reply, error) {
 	_, text, ok := bytes.Cut(payload, []byte{' '})
-	remote := &RemoteError{Command: kind, Fault: fault.Parse(text)}
+	remote := &RemoteError{Command: kind, Fault: errcode.Parse(text)}
 	t.mu.Lock()
 	waiting := t.waitingLocked(kind)
 	for _, d := range waiting {

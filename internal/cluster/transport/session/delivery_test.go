@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -77,7 +77,7 @@ func TestDelivery_Arrives(t *testing.T) {
 }
 
 func TestDelivery_PeerReportsFailure(t *testing.T) {
-	report := string(fault.New(fault.RequestTimeout, "syn_i_w_m").JSON())
+	report := string(errcode.New(errcode.RequestTimeout, "syn_i_w_m").JSON())
 	for _, c := range []struct {
 		name, payload string
 		refused       bool
@@ -108,7 +108,7 @@ func TestDelivery_PeerReportsFailure(t *testing.T) {
 
 func TestDelivery_FailureWithoutADelivery(t *testing.T) {
 	fx := newFixture(t, Config{}).run(waitForPackage(time.Minute, make(chan received, 1), open()))
-	fx.p.OK("syn_i_w_m_r", "None "+string(fault.New(fault.Unspecified, "no\nspace").JSON()))
+	fx.p.OK("syn_i_w_m_r", "None "+string(errcode.New(errcode.Unspecified, "no\nspace").JSON()))
 	if log := fx.lines.String(); !strings.Contains(log, "Error in synchronization process: Error 1000") || strings.Contains(log, "no\nspace") {
 		t.Errorf("log: %s", log)
 	}
@@ -129,7 +129,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 		}
 		f := fx.p.Expect("cancel_task")
 		id, text, _ := strings.Cut(string(f.Payload), " ")
-		if e := fault.Parse([]byte(text)); id != task || e.Code != fault.ReceiveTimeout || e.Class != fault.ClassCluster {
+		if e := errcode.Parse([]byte(text)); id != task || e.Code != errcode.ReceiveTimeout || e.Class != errcode.ClassCluster {
 			t.Errorf("cancel_task %q", f.Payload)
 		}
 		if took := time.Since(began); took != 390*time.Second {
@@ -140,7 +140,7 @@ func TestDelivery_TimesOut(t *testing.T) {
 		fx.p.OK("file_end", path+" "+digest("xxx"))
 		fx.p.Refused("syn_i_w_m_e", task+" "+path[1:], `"code": 3027`)
 		fx.p.Send(f.Counter, "ok", "Request received correctly")
-		if r := <-got; !fault.Has(r.err, fault.ReceiveTimeout) {
+		if r := <-got; !errcode.Has(r.err, errcode.ReceiveTimeout) {
 			t.Errorf("%v, want 3039", r.err)
 		}
 		if left := fx.files(); len(left) != 0 {

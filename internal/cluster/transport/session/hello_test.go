@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -128,8 +128,8 @@ func TestRefuse_AnswersAndCloses(t *testing.T) {
 		fx.p.Send(7, "hello", "w1 wazuh worker 4.7.4")
 		h := (<-got).value
 		began := time.Now()
-		go fx.Refuse(h, fault.New(fault.WrongVersion, nil))
-		if f := fx.p.Next(); f.Counter != 7 || f.Command != "err" || !fault.Has(fault.Parse(f.Payload), fault.WrongVersion) {
+		go fx.Refuse(h, errcode.New(errcode.WrongVersion, nil))
+		if f := fx.p.Next(); f.Counter != 7 || f.Command != "err" || !errcode.Has(errcode.Parse(f.Payload), errcode.WrongVersion) {
 			t.Errorf("answer %d %s %s", f.Counter, f.Command, f.Payload)
 		}
 		// Even if the peer keeps sending, the session must close the connection after
@@ -169,13 +169,13 @@ func TestWelcome_CountersStartApart(t *testing.T) {
 func TestSayHello(t *testing.T) {
 	for _, c := range []struct {
 		name, answer, text string
-		want               fault.Code // expected error code; 0 if the hello is accepted
+		want               errcode.Code // expected error code; 0 if the hello is accepted
 	}{
 		{"welcome", "ok", "Client w1 added", 0},
 		{"another text", "ok", "whatever", 0},
 		{"another name", "ok-m", "x", 0},
-		{"refused", "err", string(fault.New(fault.WrongCluster, nil).JSON()), fault.WrongCluster},
-		{"plain text", "err", "no", fault.RemoteText},
+		{"refused", "err", string(errcode.New(errcode.WrongCluster, nil).JSON()), errcode.WrongCluster},
+		{"plain text", "err", "no", errcode.RemoteText},
 	} {
 		fx := newFixture(t, Config{}).run()
 		said := begin(func() (struct{}, error) { return struct{}{}, fx.SayHello(t.Context(), worker) })
@@ -183,7 +183,7 @@ func TestSayHello(t *testing.T) {
 			t.Errorf("hello %q", f.Payload)
 		}
 		o := <-said
-		if c.want == 0 && o.err != nil || c.want != 0 && !fault.Has(o.err, c.want) {
+		if c.want == 0 && o.err != nil || c.want != 0 && !errcode.Has(o.err, c.want) {
 			t.Errorf("%s: %v, want code %d", c.name, o.err, c.want)
 		}
 	}

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/memnet"
 )
@@ -344,7 +344,7 @@ func TestHostile_Row03_HalfOpenConnection(t *testing.T) {
 		fx := newFixtureOver(t, ours, theirs, Config{RequestTimeout: 20 * time.Second}).run()
 		waiting := ask(fx, "echo-m", "")
 		synctest.Wait()
-		if o := <-waiting; !fault.Has(o.err, fault.RequestTimeout) {
+		if o := <-waiting; !errcode.Has(o.err, errcode.RequestTimeout) {
 			t.Errorf("%v, want 3020", o.err)
 		}
 	})

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // plant creates a file in the installation directory that the session must leave alone.
@@ -243,7 +243,7 @@ func TestHostile_Row25_OneTaskOfAKind(t *testing.T) {
 
 func TestHostile_Row26_CancelledTasksAreNotKept(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
-	text := string(fault.New(fault.ReceiveTimeout, nil).JSON())
+	text := string(errcode.New(errcode.ReceiveTimeout, nil).JSON())
 	for i := range 1000 {
 		fx.p.OK("cancel_task", fmt.Sprint(i)+" "+text)
 	}
@@ -262,8 +262,8 @@ func TestHostile_Row32_PeerTextInTheLogIsQuoted(t *testing.T) {
 	forged := "x\n2026/11/22 11:29:01 ERROR: [Master] forged \x1b[31m\x00"
 	for _, send := range []func(){
 		func() { fx.p.Ask("a\nb\x1bc", "") },
-		func() { fx.p.Ask("cancel_task", "None "+string(fault.New(fault.Unspecified, forged).JSON())) },
-		func() { fx.p.Ask("syn_i_w_m_r", "None "+string(fault.New(fault.Unspecified, forged).JSON())) },
+		func() { fx.p.Ask("cancel_task", "None "+string(errcode.New(errcode.Unspecified, forged).JSON())) },
+		func() { fx.p.Ask("syn_i_w_m_r", "None "+string(errcode.New(errcode.Unspecified, forged).JSON())) },
 		func() { fx.p.Ask("syn_i_w_m_r", "None "+forged) },
 		func() { fx.p.Ask("new_str", forged) },
 		func() { fx.p.Ask("syn_i_w_m_e", forged+" "+forged) },
@@ -293,7 +293,7 @@ func TestHostile_Row32_LogIsNotFilled(t *testing.T) {
 	for i := range 1000 {
 		fx.p.Ask(fmt.Sprint("cmd", i), "")
 		fx.p.Ask("new_str", fmt.Sprint("x", i))
-		fx.p.Ask("cancel_task", "None "+string(fault.New(fault.Unspecified, fmt.Sprint(i)).JSON()))
+		fx.p.Ask("cancel_task", "None "+string(errcode.New(errcode.Unspecified, fmt.Sprint(i)).JSON()))
 	}
 	if n := strings.Count(fx.lines.String(), "\n"); n > 64+1 { // logging.Refusals allows 64 distinct lines, and one for all others
 		t.Errorf("%d lines", n)

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // Files are sent in chunks of chunkBytes. A Testudo peer may have chunkWindow chunks in
@@ -153,10 +153,10 @@ func (s *Session) reportFailure(ctx context.Context, kind, task string, err erro
 	if s.ctx.Err() != nil {
 		return
 	}
-	report := fault.From(err)
-	if report.Code == fault.Unspecified {
-		report = fault.New(fault.Unspecified, report.Extra)
-		report.Class = fault.ClassCluster
+	report := errcode.From(err)
+	if report.Code == errcode.Unspecified {
+		report = errcode.New(errcode.Unspecified, report.Extra)
+		report.Class = errcode.ClassCluster
 	}
 	if _, err := s.Request(ctx, kind+"_r", append([]byte(task+" "), report.JSON()...)); err != nil {
 		s.log.Debug("The peer didn't accept the failure report", "command", kind+"_r", "error", err)
@@ -306,5 +306,5 @@ func (f *outgoing) frame(command, sealed string, payload []byte) wire.Frame {
 }
 
 func isTimeout(err error) bool {
-	return errors.Is(err, fault.New(fault.RequestTimeout, nil))
+	return errors.Is(err, errcode.New(errcode.RequestTimeout, nil))
 }

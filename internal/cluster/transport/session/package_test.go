@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -153,7 +153,7 @@ func TestSendPackage_AnnouncementFails(t *testing.T) {
 			fx.p.Expect("syn_m_c")
 			f := fx.p.Reply("syn_m_c_r", "ok", "Error received")
 			task, text, _ := strings.Cut(string(f.Payload), " ")
-			if e := fault.Parse([]byte(text)); task != "None" || e.Code != fault.RequestTimeout || e.Extra != "syn_m_c" {
+			if e := errcode.Parse([]byte(text)); task != "None" || e.Code != errcode.RequestTimeout || e.Extra != "syn_m_c" {
 				t.Errorf("report %q", f.Payload)
 			}
 			if o := <-sent; !isTimeout(o.err) {
@@ -180,8 +180,8 @@ func TestSendPackage_Cancelled(t *testing.T) {
 	fx.p.Reply("syn_m_c", "ok", "task-1")
 	path := string(fx.p.Reply("new_file", "ok", "").Payload)
 	chunk := fx.p.Expect("file_upd")
-	fx.p.OK("cancel_task", "other-task "+string(fault.New(fault.ReceiveTimeout, nil).JSON()))
-	answer := fx.p.OK("cancel_task", "task-1 "+string(fault.New(fault.ReceiveTimeout, nil).JSON()))
+	fx.p.OK("cancel_task", "other-task "+string(errcode.New(errcode.ReceiveTimeout, nil).JSON()))
+	answer := fx.p.OK("cancel_task", "task-1 "+string(errcode.New(errcode.ReceiveTimeout, nil).JSON()))
 	if answer != "Request received correctly" {
 		t.Errorf("answer %q", answer)
 	}
@@ -200,13 +200,13 @@ func TestSendPackage_Cancelled(t *testing.T) {
 		fx.p.Send(f.Counter, "ok", "")
 		break
 	}
-	end := fx.p.Reply("syn_m_c_e", "err", string(fault.New(fault.UnknownTask, "task-1").JSON()))
+	end := fx.p.Reply("syn_m_c_e", "err", string(errcode.New(errcode.UnknownTask, "task-1").JSON()))
 	if string(end.Payload) != "task-1 "+path[1:] {
 		t.Errorf("end %q", end.Payload)
 	}
 	o := <-sent
 	var cancelled *CancelledError
-	if !errors.As(o.err, &cancelled) || !fault.Has(o.err, fault.ReceiveTimeout) {
+	if !errors.As(o.err, &cancelled) || !errcode.Has(o.err, errcode.ReceiveTimeout) {
 		t.Errorf("%v, want a *CancelledError with 3039", o.err)
 	}
 	if o.value.Bytes != int64(len(content)) || o.value.Bytes > 3*chunkBytes {
@@ -229,14 +229,14 @@ func TestSendPackage_ContentFails(t *testing.T) {
 	path := string(fx.p.Reply("new_file", "ok", "").Payload)
 	report := fx.p.Reply("syn_m_c_r", "ok", "Error received")
 	task, text, _ := strings.Cut(string(report.Payload), " ")
-	if e := fault.Parse([]byte(text)); task != "task-1" || e.Code != fault.Unspecified || e.Class != fault.ClassCluster {
+	if e := errcode.Parse([]byte(text)); task != "task-1" || e.Code != errcode.Unspecified || e.Class != errcode.ClassCluster {
 		t.Errorf("report %q", report.Payload)
 	}
 	fx.p.Reply("file_upd", "ok", "")
 	if f := fx.p.Reply("file_end", "ok", ""); string(f.Payload) != path+" "+digest("part") {
 		t.Errorf("end %.80q", f.Payload)
 	}
-	fx.p.Reply("syn_m_c_e", "err", string(fault.New(fault.UnknownTask, "task-1").JSON()))
+	fx.p.Reply("syn_m_c_e", "err", string(errcode.New(errcode.UnknownTask, "task-1").JSON()))
 	if o := <-sent; !errors.Is(o.err, vanished) {
 		t.Errorf("%v, want %v", o.err, vanished)
 	}
@@ -250,8 +250,8 @@ func TestSendPackage_EndIsRefused(t *testing.T) {
 		sent := sending(fx, "x")
 		fx.p.Reply("syn_m_c", "ok", "task-1")
 		takeFile(fx.p)
-		fx.p.Reply("syn_m_c_e", "err", string(fault.New(fault.UnknownTask, "task-1").JSON()))
-		if o := <-sent; !fault.Has(o.err, fault.UnknownTask) {
+		fx.p.Reply("syn_m_c_e", "err", string(errcode.New(errcode.UnknownTask, "task-1").JSON()))
+		if o := <-sent; !errcode.Has(o.err, errcode.UnknownTask) {
 			t.Errorf("%v, want 3027", o.err)
 		}
 		fx.p.Quiet(time.Minute)

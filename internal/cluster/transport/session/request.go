@@ -9,13 +9,13 @@ import (
 	"sync"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // RemoteError is the peer's "err" reply to a request.
 type RemoteError struct {
 	Command string // the command that was refused
-	Fault   *fault.Error
+	Fault   *errcode.Error
 }
 
 func (e *RemoteError) Error() string { return e.Fault.Error() }
@@ -24,7 +24,7 @@ func (e *RemoteError) Error() string { return e.Fault.Error() }
 func (e *RemoteError) Unwrap() error { return e.Fault }
 
 // Request sends a request and returns the payload of its reply. It returns a
-// *RemoteError for an "err" reply, fault.RequestTimeout if no reply arrives in time,
+// *RemoteError for an "err" reply, errcode.RequestTimeout if no reply arrives in time,
 // and ErrClosed if the session has ended.
 func (s *Session) Request(ctx context.Context, command string, payload []byte) ([]byte, error) {
 	c, err := s.start(ctx, command, payload, false)
@@ -96,7 +96,7 @@ func (s *Session) sendRequest(ctx context.Context, f wire.Frame, control bool) e
 // wait returns the reply. A received reply wins over a timeout or the end of the
 // session, because a peer may reply and close at once.
 func (c *call) wait(ctx context.Context) ([]byte, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, c.s.cfg.RequestTimeout, fault.New(fault.RequestTimeout, c.command))
+	ctx, cancel := context.WithTimeoutCause(ctx, c.s.cfg.RequestTimeout, errcode.New(errcode.RequestTimeout, c.command))
 	defer cancel()
 	select {
 	case a := <-c.reply:
@@ -119,7 +119,7 @@ func (c *call) wait(ctx context.Context) ([]byte, error) {
 
 func (c *call) result(a answer) ([]byte, error) {
 	if a.command == replyErr || a.command == replyError {
-		return nil, &RemoteError{c.command, fault.Parse(a.payload)}
+		return nil, &RemoteError{c.command, errcode.Parse(a.payload)}
 	}
 	return a.payload, nil
 }
@@ -191,5 +191,5 @@ func ErrorReply(err error) Reply {
 	if errors.As(err, &plain) {
 		return Reply{replyErr, []byte(plain)}
 	}
-	return Reply{replyErr, fault.From(err).JSON()}
+	return Reply{replyErr, errcode.From(err).JSON()}
 }

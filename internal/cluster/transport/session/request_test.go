@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 )
@@ -44,14 +44,14 @@ func TestRequest_ErrorReplies(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
 	for _, c := range []struct {
 		payload string
-		want    fault.Code
+		want    errcode.Code
 		text    string
 	}{
-		{string(fault.New(fault.DuplicateName, "w1").JSON()), fault.DuplicateName, "w1"},
-		{"unknown command 'b'x''", fault.RemoteText, "unknown command 'b'x''"},
-		{"", fault.RemoteText, ""},
-		{`{"__wazuh_exception__": {"__class__": "Odd", "__object__": {"code": 1}}}`, fault.RemoteText, "Odd"},
-		{strings.Repeat("[", 100000), fault.RemoteText, "[["},
+		{string(errcode.New(errcode.DuplicateName, "w1").JSON()), errcode.DuplicateName, "w1"},
+		{"unknown command 'b'x''", errcode.RemoteText, "unknown command 'b'x''"},
+		{"", errcode.RemoteText, ""},
+		{`{"__wazuh_exception__": {"__class__": "Odd", "__object__": {"code": 1}}}`, errcode.RemoteText, "Odd"},
+		{strings.Repeat("[", 100000), errcode.RemoteText, "[["},
 	} {
 		got := ask(fx, "x", "")
 		fx.p.Reply("x", "err", c.payload)
@@ -92,7 +92,7 @@ func TestRequest_TimeoutAndLateReply(t *testing.T) {
 		got := ask(fx, "syn_i_w_m", "")
 		late := fx.p.Expect("syn_i_w_m")
 		o := <-got
-		if !fault.Has(o.err, fault.RequestTimeout) || time.Since(began) != 20*time.Second {
+		if !errcode.Has(o.err, errcode.RequestTimeout) || time.Since(began) != 20*time.Second {
 			t.Errorf("%v after %v, want 3020 after 20s", o.err, time.Since(began))
 		}
 		if !strings.Contains(o.err.Error(), "syn_i_w_m") {
@@ -284,7 +284,7 @@ func TestRequest_HandledInOrderWhileControlOvertakes(t *testing.T) {
 func TestRequest_HandlerErrors(t *testing.T) {
 	fx := newFixture(t, Config{}).run(func(m *Mux) {
 		for command, err := range map[string]error{
-			"coded":   fmt.Errorf("look up task: %w", fault.New(fault.UnknownTask, "t1")),
+			"coded":   fmt.Errorf("look up task: %w", errcode.New(errcode.UnknownTask, "t1")),
 			"plain":   fmt.Errorf("check: %w", PlainError("File wasn't received")),
 			"unknown": errors.New("disk full\nreally"),
 		} {

@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/release"
+	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/monotime"
@@ -49,7 +49,7 @@ type Config struct {
 	Log            *slog.Logger
 	Metrics        *status.Registry
 
-	Release *release.Current // the release that a master announces in its capabilities; may be nil
+	Release *wazuhversion.Current // the release that a master announces in its capabilities; may be nil
 }
 
 // Session is one connection to a peer. Create it with New, call Establish, and then
@@ -190,12 +190,12 @@ func (s *Session) ChangedVersion() string {
 }
 
 // SetWorkerVersion records that a Testudo worker has changed its version since its hello.
-func (s *Session) SetWorkerVersion(r release.Release) { s.version.Store(new(r.String())) }
+func (s *Session) SetWorkerVersion(r wazuhversion.Release) { s.version.Store(new(r.String())) }
 
 // Release returns the release in the worker's hello. It is also the release of a Wazuh
 // master, because such a master accepts only workers of its own release.
-func (s *Session) Release() release.Release {
-	r, _ := release.Parse(s.hello.Version) // on an error r is zero, which behaves like 4.7.5
+func (s *Session) Release() wazuhversion.Release {
+	r, _ := wazuhversion.Parse(s.hello.Version) // on an error r is zero, which behaves like 4.7.5
 	return r
 }
 

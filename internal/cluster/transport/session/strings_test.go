@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 func TestStrings_WholeString(t *testing.T) {
@@ -51,8 +51,8 @@ func TestStrings_Refused(t *testing.T) {
 		{"err_str", "x", "length expected"},
 	} {
 		name, text := fx.p.Ask(c.command, c.payload)
-		e := fault.Parse([]byte(text))
-		if name != "err" || e.Code != fault.Unspecified || e.Class != fault.ClassInternal || !strings.Contains(text, c.want) {
+		e := errcode.Parse([]byte(text))
+		if name != "err" || e.Code != errcode.Unspecified || e.Class != errcode.ClassInternal || !strings.Contains(text, c.want) {
 			t.Errorf("%s %q: %s %s", c.command, c.payload, name, text)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"testudo/internal/cluster/transport/wire"
-	"testudo/internal/installation/fault"
+	"testudo/internal/installation/errcode"
 )
 
 // maxWindowBytes limits the total size of our unanswered requests. It equals the
@@ -51,7 +51,7 @@ func (s *Session) enterWindow(ctx context.Context, f wire.Frame) error {
 	if !w.room.TryAcquire(weight) {
 		s.unsent.add(1)
 		defer s.unsent.add(-1)
-		ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.RequestTimeout, fault.New(fault.RequestTimeout, f.Command))
+		ctx, cancel := context.WithTimeoutCause(ctx, s.cfg.RequestTimeout, errcode.New(errcode.RequestTimeout, f.Command))
 		defer cancel()
 		if err := s.acquire(ctx, w.room, weight); err != nil {
 			return s.closedOr(err)

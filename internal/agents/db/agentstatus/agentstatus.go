@@ -1,0 +1,230 @@
+package agentstatus
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// condition means that most agents fell silent at about the same time
+// (docs/agents.md#notice-silent-agents).
+var condition = status.Declaration{
+	Name:     "agents-fell-silent",
+	Severity: status.Warning,
+	Title:    "Most agents fell silent at once",
+}
+
+// Source is the part of the agent database that a Census uses.
+type Source interface {
+	// DisconnectSilent marks agents as disconnected if they are active or pending and
+	// have sent no keep-alive for longer than silence. It considers only agents with id
+	// > after. It returns one page of the agents that it marked, as a JSON array of
+	// {"id":N}; more reports whether another page follows.
+	DisconnectSilent(ctx context.Context, after agent.ID, silence time.Duration, sync string) (page []byte, more bool, err error)
+	// FillUnknownTimes sets missing registration and disconnection times to now.
+	FillUnknownTimes(ctx context.Context) error
+	// CountAgents counts agents by the node they report to and by status. It excludes
+	// agent 0, the manager.
+	CountAgents(ctx context.Context) (map[string]map[agent.Status]int, error)
+}
+
+const (
+	// synced is the sync_status given to agents that time out. It keeps the change from
+	// being sent to other nodes, whether this node is a master or a worker.
+	synced = "synced"
+
+	maxSweepInterval = time.Minute
+	countInterval    = 5 * time.Second
+
+	// manySilent is the threshold for a health warning. The warning is raised if one
+	// check finds that at least this many agents, and more than half of the connected
+	// ones, have timed out.
+	manySilent = 10
+)
+
+// Grace returns how long a new master calls no agent silent, so that the old master's agents can
+// move and the other nodes can report. It is short, or frequent takeovers would hide every silence.
+func Grace(silence time.Duration) time.Duration { return min(silence, 3*time.Minute) }
+
+var errPages = errors.New("pagination makes no progress")
+
+// Config configures a Census.
+type Config struct {
+	Source Source
+	// Silence is the time without a keep-alive after which an agent counts as
+	// disconnected (agents_disconnection_time). The default is 10 minutes.
+	Silence time.Duration
+	// Disconnected, if set, is called with the agents that have timed out. It must not
+	// block.
+	Disconnected func(ids []agent.ID)
+	// IsWorker reports whether the node is a worker at the moment. nil means never.
+	IsWorker func() bool
+	Node     string // this node's name
+	Log      *slog.Logger
+	Metrics  *status.Registry
+	Health   *status.Board
+}
+
+// Census periodically counts agents and disconnects the silent ones.
+type Census struct {
+	cfg Config
+	log *slog.Logger
+
+	isWorker        bool            // the role at the last check; see noteRole
+	published       map[string]bool // names of the nodes whose agent counts are exported as metrics
+	connectedBefore int             // connected agents before a mass timeout; 0 if no warning is raised
+	sweepFailures   logging.Recurring
+	countFailures   logging.Recurring
+	fillFailures    logging.Recurring
+
+	mu     sync.Mutex
+	latest Counts
+}
+
+// New returns a Census. It does nothing until Run is called.
+func New(cfg Config) *Census {
+	if cfg.Silence <= 0 {
+		cfg.Silence = 10 * time.Minute
+	}
+	cfg.Log = logging.OrDiscard(cfg.Log)
+	if cfg.IsWorker == nil {
+		cfg.IsWorker = func() bool { return false }
+	}
+	return &Census{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
+}
+
+// Run counts the agents every five seconds. It disconnects silent agents every minute, or
+// at intervals of Config.Silence if that is shorter. It returns nil when ctx ends.
+//
+// No agent is disconnected until Config.Silence has passed since the start, so that agents
+// have time to reconnect after this node was down. Run pauses for Grace after the node
+// becomes the master.
+func (c *Census) Run(ctx context.Context) error {
+	count := time.NewTimer(countInterval)
+	defer count.Stop()
+	sweepTimer := time.NewTimer(c.cfg.Silence)
+	defer sweepTimer.Stop()
+	c.count(ctx)
+	c.fillTimes(ctx)
+	for {
+		sweepIsDue := false
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-count.C:
+			count.Reset(lifecycle.Aligned(countInterval))
+			c.count(ctx)
+		case <-sweepTimer.C:
+			sweepIsDue = true
+		}
+		if tookOver := c.noteRole(); tookOver {
+			sweepTimer.Reset(Grace(c.cfg.Silence))
+		} else if sweepIsDue {
+			c.sweep(ctx)
+			c.fillTimes(ctx)
+			sweepTimer.Reset(min(c.cfg.Silence, maxSweepInterval))
+		}
+	}
+}
+
+// noteRole reports whether the node has become the master since the last call. Any change
+// of role clears the health warning about a mass timeout, because the node is then
+// responsible for a different set of agents.
+func (c *Census) noteRole() (tookOver bool) {
+	if c.isWorker == c.cfg.IsWorker() {
+		return false
+	}
+	c.isWorker, c.connectedBefore = !c.isWorker, 0
+	c.cfg.Health.Clear(condition)
+	return !c.isWorker
+}
+
+// elsewhere returns the number of other nodes' agents that a worker's database shows as
+// connected; 0 on a master. These rows are copies, which only the master times out.
+func (c *Census) elsewhere(counts Counts) (n int) {
+	for node, states := range counts.ByNode {
+		if c.isWorker && node != c.cfg.Node && node != unknownNode {
+			n += states[agent.Active] + states[agent.Pending]
+		}
+	}
+	return n
+}
+
+func (c *Census) fillTimes(ctx context.Context) {
+	if err := c.cfg.Source.FillUnknownTimes(ctx); err == nil {
+		c.fillFailures.Recovered(c.log, "Filling in missing timestamps of agents works again.")
+	} else if ctx.Err() == nil {
+		c.fillFailures.Fail(c.log, slog.LevelWarn, "Can't fill in missing timestamps of agents; retrying.", slog.Any("error", err))
+	}
+}
+
+// sweep disconnects silent agents and reports them in the log, the metrics and the
+// node's health.
+func (c *Census) sweep(ctx context.Context) {
+	before := c.Latest()
+	n, err := c.Disconnect(ctx)
+	if ctx.Err() != nil {
+		return
+	}
+	if err == nil {
+		c.count(ctx)
+	}
+	if n > 0 {
+		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
+		c.cfg.Metrics.Add(timedOutTotal, int64(n))
+	}
+	present := before.connected() - c.elsewhere(before)
+	if n >= manySilent && n > present/2 {
+		c.connectedBefore = present
+		c.cfg.Health.Raise(condition,
+			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
+			"Check that their nodes are running and that the network and any load balancer in front of them work.")
+	}
+	if err != nil {
+		c.sweepFailures.Fail(c.log, slog.LevelError, "Can't mark silent agents as disconnected; retrying.", slog.Any("error", err))
+		return
+	}
+	c.sweepFailures.Recovered(c.log, "Marking silent agents as disconnected works again.")
+}
+
+// Disconnect marks the agents that have been silent for too long as disconnected. It
+// returns their number, which is valid even if err isn't nil.
+func (c *Census) Disconnect(ctx context.Context) (n int, err error) {
+	after := agent.Manager
+	for {
+		page, more, err := c.cfg.Source.DisconnectSilent(ctx, after, c.cfg.Silence, synced)
+		if err != nil {
+			return n, err
+		}
+		var rows []struct {
+			ID agent.ID `json:"id"`
+		}
+		if err := json.Unmarshal(page, &rows); err != nil {
+			return n, fmt.Errorf("read disconnected agents: %w", err)
+		}
+		n += len(rows)
+		if c.cfg.Disconnected != nil && len(rows) > 0 {
+			ids := make([]agent.ID, len(rows))
+			for i := range rows {
+				ids[i] = rows[i].ID
+			}
+			c.cfg.Disconnected(ids)
+		}
+		if !more {
+			return n, nil
+		}
+		if len(rows) == 0 || rows[len(rows)-1].ID <= after {
+			return n, fmt.Errorf("read disconnected agents: %w", errPages)
+		}
+		after = rows[len(rows)-1].ID
+	}
+}

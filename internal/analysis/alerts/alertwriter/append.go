@@ -1,0 +1,198 @@
+package alertwriter
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/platform/wakeup"
+)
+
+// This file puts a worker's records into the files' buffers. Under the lock the worker only reserves
+// their places, so that all workers can copy at once.
+
+// place is the room that a batch has in the buffer of one file.
+type place struct {
+	kind   Files
+	offset int64 // in the file
+	text   []byte
+	notes  *alertindex.Notes
+}
+
+// Append buffers the records of b for writing and empties b. It blocks only while the
+// buffer of one of their folders is full, or commits fail.
+func (j *Journal) Append(b *Batch) {
+	if b.IsEmpty() {
+		return
+	}
+	j.mu.Lock()
+	full := j.waitForRoom(b.files)
+	j.number(b)
+	shouldFlush := false
+	var lossy []*folder
+	for _, f := range j.files {
+		folder := f.folder
+		switch {
+		case b.files&f.kind == 0:
+		case full&f.kind == 0:
+			j.reserve(f, b)
+		case f.drop(b):
+			lossy = append(lossy, folder)
+		}
+		shouldFlush = shouldFlush || folder.waiting >= flushSize && folder.failing == nil
+	}
+	j.queued.add(commit{isDue: true, finished: b.Finished, changes: b.Changes})
+	j.copying.Add(1)
+	j.mu.Unlock()
+
+	j.fill(b)
+	for _, folder := range lossy {
+		j.reportLoss(folder)
+	}
+	b.reset()
+	wakeup.Notify(j.wake)
+	if shouldFlush {
+		wakeup.Notify(j.hurry)
+	}
+}
+
+// number gives each record of b its position. The caller holds j.mu.
+func (j *Journal) number(b *Batch) {
+	var (
+		numbered Files
+		next     int64
+	)
+	for _, f := range j.files {
+		if f.givesPosition {
+			numbered, next = f.kind, f.cutBytes+f.size
+		}
+	}
+	for i := range b.records {
+		r := &b.records[i]
+		if r.files&numbered != 0 {
+			j.position = next
+		}
+		r.setPosition(j.position)
+		if r.files&numbered != 0 {
+			next += int64(r.size)
+		}
+		if r.files == 0 {
+			b.Marked = append(b.Marked, j.position)
+		}
+	}
+	b.Position = j.position
+}
+
+// reserve gives b a place in f's buffer. The caller holds j.mu.
+func (j *Journal) reserve(f *file, b *Batch) {
+	count, size := b.measure(f.kind)
+	p := place{kind: f.kind, offset: f.size, notes: f.notes}
+	p.text = j.extend(f, size)
+	b.places = append(b.places, p)
+	f.queued.count += count
+	if f.givesPosition {
+		f.queued.noteArrival(b.OldestAlert)
+	}
+}
+
+// extend adds room at the end of f's buffer, and returns it. The caller holds j.mu.
+func (j *Journal) extend(f *file, size int) []byte {
+	start := len(f.waiting)
+	if start+size > cap(f.waiting) {
+		j.copying.Wait()
+		f.waiting = slices.Grow(f.waiting, max(size, start/2))
+	}
+	f.waiting = f.waiting[:start+size]
+	if f.folder.waiting == 0 {
+		f.folder.progress = time.Now()
+	}
+	f.folder.waiting += size
+	f.size += int64(size)
+	return f.waiting[start : start+size : start+size]
+}
+
+// drop counts b's records for f as dropped, and reports whether they are the folder's first.
+func (f *file) drop(b *Batch) (isFirst bool) {
+	if f.counts {
+		count, _ := b.measure(f.kind)
+		f.folder.dropped += uint64(count)
+	}
+	isFirst = !f.folder.dropping
+	f.folder.dropping = true
+	return isFirst
+}
+
+// fill copies the records of b to their places, and passes their drafts to the index.
+func (j *Journal) fill(b *Batch) {
+	defer j.copying.Done()
+	for _, p := range b.places {
+		text := p.text[:0]
+		for _, r := range b.records {
+			switch {
+			case r.files&p.kind == 0:
+			case r.gap < 0:
+				text = append(text, b.Text[r.start:r.end]...)
+			default:
+				text = append(text, b.Text[r.start:r.gap]...)
+				text = strconv.AppendInt(text, r.position, 10)
+				text = append(text, b.Text[r.gap:r.end]...)
+			}
+		}
+		p.notes.Add(b.draft(p.kind), p.offset, text)
+	}
+}
+
+// reportLoss logs and reports that a folder has started dropping records.
+func (j *Journal) reportLoss(f *folder) {
+	j.mu.Lock()
+	cause := f.err
+	j.mu.Unlock()
+	if cause == nil { // writing has just recovered
+		return
+	}
+	j.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
+		"folder", f.name, "err", cause)
+	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
+}
+
+// waitForRoom blocks until the given files have buffer space. It stops waiting for a folder
+// that may drop records, once no write has succeeded for Options.DropAfter. It returns the
+// files whose records must be dropped.
+func (j *Journal) waitForRoom(files Files) (full Files) {
+	for {
+		full = 0
+		mustWait := j.commitErr != nil
+		for _, f := range j.files {
+			switch {
+			case files&f.kind == 0 || !f.folder.full(j.o.Buffer):
+			case f.folder.mayDrop && time.Since(f.folder.progress) >= j.o.DropAfter:
+				full |= f.kind
+			default:
+				mustWait = true
+			}
+		}
+		if !mustWait || j.isInterrupted {
+			return full
+		}
+		room := j.room.Next()
+		j.mu.Unlock()
+		j.sleep(retryInterval, room)
+		j.mu.Lock()
+	}
+}
+
+// sleep waits until room is signalled or the limit has passed.
+func (j *Journal) sleep(limit time.Duration, room <-chan struct{}) {
+	if j.o.Blocked != nil {
+		j.o.Blocked.Start()
+		defer j.o.Blocked.Stop()
+	}
+	timer := time.NewTimer(limit)
+	defer timer.Stop()
+	select {
+	case <-room:
+	case <-timer.C:
+	}
+}

@@ -1,0 +1,66 @@
+package webui
+
+// views returns all routes of the page that need a logged-in user.
+func (h *Handler) views() []view {
+	return []view{
+		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},
+		{pattern: "GET /page/nodes", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.nodes},
+		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.node},
+		{pattern: "GET /page/groups", section: "Groups", sharesUpdates: true, serve: h.groups},
+		{pattern: "POST /page/groups", section: "Groups", serve: h.createGroup},
+		{pattern: "GET /page/groups/{name}", section: "Groups", serve: h.groupMembers},
+		{pattern: "POST /page/groups/{name}", section: "Groups", serve: h.groupMembers},
+		{pattern: "GET /page/groups/{name}/add", section: "Groups", serve: h.groupCandidates},
+		{pattern: "POST /page/groups/{name}/add", section: "Groups", serve: h.groupCandidates},
+		{pattern: "GET /page/groups/{name}/configuration", section: "Groups", serve: h.editGroupFile},
+		{pattern: "POST /page/groups/{name}/configuration", section: "Groups", maxForm: maxDraftForm, keepsDraft: true, serve: h.editGroupFile},
+		{pattern: "GET /page/rules", section: "Rules", sharesUpdates: true, serve: h.rules},
+		{pattern: "GET /page/rules/new", section: "Rules", serve: h.newRuleFile},
+		{pattern: "GET /page/rules/file", section: "Rules", serve: h.editRuleFile},
+		{pattern: "POST /page/rules/file", section: "Rules", maxForm: maxDraftForm, keepsDraft: true, serve: h.editRuleFile},
+		{pattern: "GET /page/rules/silences", section: "Rules", serve: h.silences},
+		{pattern: "POST /page/rules/silences", section: "Rules", serve: h.silences},
+		{pattern: "GET /page/rules/search", section: "Rules", serve: h.searchRules},
+		{pattern: "GET /page/rules/try", section: "Rules", serve: h.tryLogs},
+		{pattern: "POST /page/rules/try", section: "Rules", maxForm: maxTrialForm, serve: h.tryLogs},
+		{pattern: "GET /page/rules/{id}", section: "Rules", serve: h.rule},
+		{pattern: "POST /page/signout/everywhere", serve: h.logOutEverywhere},
+
+		{pattern: "GET /page/alerts", section: "Alerts", sharesUpdates: true, serve: h.alerts},
+		{pattern: "GET /page/alerts/export", section: "Alerts", serve: h.exportAlerts},
+		{pattern: "GET /page/alerts/{node}/{position}", section: "Alerts", sharesUpdates: true, serve: h.alert},
+		{pattern: "POST /page/inbox/{action}", section: "Alerts", maxForm: maxDraftForm, keepsDraft: true, serve: h.triage},
+		{pattern: "GET /page/agents", section: "Agents", serve: h.agents},
+		{pattern: "GET /page/agents/{id}", section: "Agents", serve: h.agent},
+		{pattern: "POST /page/agents/{id}/restart", section: "Agents", serve: h.restartAgent},
+		{pattern: "POST /page/agents/{id}/move", section: "Agents", serve: h.moveAgent},
+		{pattern: "POST /page/agents/{id}/join", section: "Agents", serve: h.joinGroup},
+		{pattern: "GET /page/agents/add", section: "Agents", serve: h.addAgent},
+		{pattern: "GET /page/agents/{id}/system", section: "Agents", serve: h.agentSystem},
+		{pattern: "GET /page/agents/{id}/{report}", section: "Agents", serve: h.agentReport},
+		{pattern: "GET /page/agents/{id}/policies/{policy}", section: "Agents", serve: h.agentChecks},
+		{pattern: "GET /page/agents/{id}/vulnerabilities", section: "Agents", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/agents/{id}/vulnerabilities/{list}", section: "Agents", isCostly: true, serve: h.vulnerabilities},
+
+		{pattern: "GET /page/vulnerabilities", section: "Vulnerabilities", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/vulnerabilities/{list}", section: "Vulnerabilities", isCostly: true, serve: h.vulnerabilities},
+		{pattern: "GET /page/vulnerabilities/acceptances", section: "Vulnerabilities", serve: h.acceptances},
+		{pattern: "GET /page/vulnerabilities/accept", section: "Vulnerabilities", serve: h.accept},
+		{pattern: "POST /page/vulnerabilities/accept", section: "Vulnerabilities", maxForm: maxForm, serve: h.accept},
+		{pattern: "POST /page/vulnerabilities/revoke", section: "Vulnerabilities", serve: h.revoke},
+
+		{pattern: "GET /page/fleet", section: "Fleet", isCostly: true, serve: h.fleet},
+		{pattern: "GET /page/fleet/{topic}", section: "Fleet", isCostly: true, serve: h.fleet},
+		{pattern: "GET /page/fleet/{topic}/agents", section: "Fleet", isCostly: true, serve: h.fleet},
+
+		{pattern: "GET /page/report", section: "Report", isCostly: true, serve: h.periodReport},
+
+		{pattern: "GET /page/sources", section: "Sources", serve: h.sources},
+		{pattern: "POST /page/sources/{id}/accept", section: "Sources", serve: h.acceptSource},
+
+		{pattern: "GET /page/silence/{node}/{position}", section: "Alerts", serve: h.silence},
+		{pattern: "POST /page/silence/{node}/{position}", section: "Alerts", maxForm: maxForm, serve: h.silence},
+
+		{pattern: "GET /page/", serve: notFound},
+	}
+}

@@ -1,0 +1,126 @@
+package health
+
+import (
+	"context"
+	"slices"
+	"time"
+)
+
+// RoundInterval is the time between two calls of Master.Round, and of Worker.Round.
+const RoundInterval = 2 * time.Second
+
+// Round returns the verdict on the cluster, for its alerts. It also tells the workers who reports the
+// loss of this master. Only one goroutine may call it.
+func (m *Master) Round(ctx context.Context) Assessment {
+	reports := m.All()
+	requests := m.assignDuties(reports)
+	m.addWorkersConditions(ctx, reports, m.cfg.Name, requests)
+
+	m.unfit = nil
+	for _, r := range reports {
+		if !r.Checked && (r.State == Well || r.State == Behind) {
+			m.unfit = append(m.unfit, r.Node)
+		}
+	}
+	a := Assess(finishReports(m.cfg.Name, reports))
+	a.Uptimes[m.cfg.Name] = m.cfg.Health.Age()
+	return a
+}
+
+// Own returns the verdict on the master's own conditions.
+func (m *Master) Own() Assessment {
+	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Checked: true, Uptime: m.cfg.Health.Age()}
+	r.addConditions(m.cfg.Health.All(), onThisNode)
+	return Assess([]Report{r})
+}
+
+// assignDuties returns each worker's request in a round. The Duty.Rank of the connected workers is
+// their order of connection. Standbys come first, and rank themselves.
+func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
+	requests := map[string]conditionsRequest{}
+	mute := m.muteness()
+	next := 0
+	var standbys []string
+	if e := FindElection(m.cfg.Components); e != nil && len(e.Eligible) > 1 {
+		standbys = e.Eligible
+		next = 1
+	}
+
+	for _, r := range reports {
+		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute}
+		isConnected := r.Node != m.cfg.Name && (r.State == Well || r.State == Behind)
+		if !isConnected || slices.Contains(m.unfit, r.Node) {
+			continue
+		}
+		if mute != nil && mute.Reporter == "" {
+			mute.Reporter = r.Node
+		}
+		if !slices.Contains(standbys, r.Node) {
+			next++
+		}
+	}
+	return requests
+}
+
+// muteness says why a master can't raise alerts, and which worker reports that.
+type muteness struct {
+	Master   string `json:"master"`
+	Cause    string `json:"cause"`
+	Reporter string `json:"reporter"`
+}
+
+// muteness returns nil if the master can raise alerts.
+func (m *Master) muteness() *muteness {
+	for _, c := range m.cfg.Health.All() {
+		if c.Severity == Critical && c.StopsAlerts {
+			return &muteness{Master: m.cfg.Name, Cause: c.Title}
+		}
+	}
+	return nil
+}
+
+func (m *muteness) finding() Finding {
+	detail := "The master " + m.Master + " reports: " + m.Cause + ". All alerts about the cluster wait until that ends."
+	return FindingOf(MasterMute.With(detail, "Run 'testudo doctor' on the master."))
+}
+
+// Duty says which of its problems a worker must turn into alerts, because no master does.
+type Duty struct {
+	// Own is true if the master runs Wazuh or an older Testudo, and raises no alerts for this worker.
+	Own bool
+	// Rank is the number of nodes that report the loss of the master before this one.
+	Rank int
+	// Mute is true if this worker reports MasterMute.
+	Mute bool
+}
+
+// roundsFeature is offered by a master that calls Round.
+const roundsFeature = "rounds"
+
+// Round returns the verdict on this worker alone, for its alerts.
+func (w *Worker) Round(ctx context.Context) (Assessment, Duty) {
+	duty := Duty{Rank: int(w.rank.Load())}
+	reports := []Report{w.Report()}
+	reports[0].Uptime = w.cfg.Health.Age()
+	if mute := w.mute.Load(); mute != nil {
+		reports[0].add(mute.finding())
+		duty.Mute = mute.Reporter == w.cfg.Name
+	}
+	if e := FindElection(w.cfg.Components); e.IsVacant() {
+		duty.Rank = max(slices.Index(e.answering, w.cfg.Name), 0)
+	}
+
+	switch s := w.calls.Master(); {
+	case s == nil:
+	case !s.PeerHas(roundsFeature):
+		duty.Own = true
+		w.mute.Store(nil)
+	case time.Since(s.LastHeard()) > RoundInterval+conditionsTime: // a connection outlives a frozen master by a minute
+		asking, cancel := context.WithTimeout(ctx, conditionsTime)
+		defer cancel()
+		if _, err := s.RequestControl(asking, "echo-c", []byte("keepalive")); err != nil {
+			reports = append(reports, w.reportWithoutMaster("", err))
+		}
+	}
+	return Assess(finishReports(w.cfg.Name, reports)), duty
+}

@@ -1,0 +1,149 @@
+package alertcoverage
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+)
+
+// Command lists the periods whose alerts are gone, or accepts their loss.
+var Command = operator.Command[Request, Report]{Name: "t_gaps", OnWorker: operator.Relayed}
+
+// Request is the argument of Command. The zero value only lists.
+type Request struct {
+	Accept    string `json:"accept,omitempty"` // a node's name
+	AcceptAll bool   `json:"accept_all,omitempty"`
+}
+
+// Report is the answer to Command.
+type Report struct {
+	Gaps []alertapi.Loss `json:"gaps"`
+	Note string          `json:"note,omitempty"` // set if the gaps are in doubt
+}
+
+// Handle answers Command. Accepting covers only the losses that exist now.
+func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
+	if q == (Request{}) {
+		m.Losses(ctx)
+		return m.listGaps(ctx), nil
+	}
+	m.round(ctx, roundTime)
+	listed := m.awaitUnsaved(ctx).periods()
+	if err := m.adoptCutOffs(ctx, q.Accept, listed); err != nil {
+		return Report{}, err
+	}
+	if err := m.accept(q); err != nil {
+		return Report{}, err
+	}
+	if err := m.save(ctx); err != nil {
+		return Report{}, err
+	}
+	return m.listGaps(ctx), nil
+}
+
+func (m *Master) listGaps(ctx context.Context) Report {
+	gaps := m.awaitUnsaved(ctx).periods()
+	return Report{Gaps: gaps, Note: m.verdicts.caveat()}
+}
+
+func (m *Master) accept(q Request) error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if r := m.records[q.Accept]; !q.AcceptAll && (r == nil || len(r.Losses) == 0) {
+		return fmt.Errorf("%s has no gap; 'testudo alerts gaps' lists them. A node that is down for good needs 'testudo ctl forget NODE' first",
+			logging.Quote(q.Accept))
+	}
+	for node, r := range m.records {
+		if !q.AcceptAll && node != q.Accept {
+			continue
+		}
+		next := r.clone()
+		for i, l := range next.Losses {
+			next.Losses[i] = m.accepted(node, l)
+		}
+		if !next.equals(r) {
+			m.records[node] = next
+			m.cfg.Log.Info("An operator has accepted the loss of alerts of " + logging.Quote(node) + ".")
+		}
+	}
+	return nil
+}
+
+// Forget calls forget, which takes a node off the roster, and then stores that the node has left.
+func (m *Master) Forget(ctx context.Context, forget func() error) error {
+	m.round(ctx, briefWait) // note how the node has stopped, while the roster still knows
+	if err := forget(); err != nil {
+		return err
+	}
+	m.round(ctx, roundTime) // another node may have its files
+	_ = m.save(ctx)         // Run retries, and the next master would see the same roster
+	m.awaitUnsaved(ctx)     // for GoneWith
+	return nil
+}
+
+// GoneWith returns the periods of the alerts that a forgotten node has taken along.
+func (m *Master) GoneWith(node string) (periods []health.Period) {
+	rest, _ := m.unsaved(m.snapshot())
+	for _, l := range rest.periods() {
+		if l.Node == node && l.Cause == alertapi.Left && !l.Accepted {
+			periods = append(periods, health.Period{From: l.From, Until: l.Until})
+		}
+	}
+	return periods
+}
+
+// alertsLost means that a node lacks alerts that it had, and no operator has accepted that
+// (docs/alerts.md#alerts-that-are-gone).
+var alertsLost = status.Declaration{
+	Name:     "alerts-lost",
+	Severity: status.Warning,
+	Title:    "Stored alerts are gone",
+	Shared:   true,
+}
+
+// publish raises or clears alertsLost, once it is known which lost alerts the bucket has.
+func (m *Master) publish(all records) {
+	all, isChecked := m.unsaved(all)
+	if !isChecked {
+		return
+	}
+	if text := m.describeOpen(all, alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
+		m.cfg.Health.Raise(alertsLost, text, "Put lost files of alerts back, or run 'testudo alerts gaps accept --all'.")
+	} else {
+		m.cfg.Health.Clear(alertsLost)
+	}
+}
+
+// Remark returns a sentence about the open gaps of nodes that have left, or "". These are no
+// problem, because a node leaves at an operator's request.
+func (m *Master) Remark() string {
+	rest, _ := m.unsaved(m.snapshot())
+	return m.describeOpen(rest, alertapi.Left)
+}
+
+// describeOpen returns a sentence about the open gaps with some causes, or "" if there are none.
+func (m *Master) describeOpen(all records, causes ...alertapi.Cause) string {
+	const most = 3
+	var periods []string
+	for _, l := range all.periods() {
+		if !l.Accepted && slices.Contains(causes, l.Cause) {
+			periods = append(periods, l.Node+" "+l.Period())
+		}
+	}
+	if len(periods) == 0 {
+		return ""
+	}
+	periods = slices.Compact(periods) // separate gaps can lie in the same minutes
+	if len(periods) > most {
+		periods = append(periods[:most], "further periods")
+	}
+	text := "No node has the alerts of " + strings.Join(periods, ", or of ") + "; see 'testudo alerts gaps'."
+	return strings.TrimSpace(text + " " + m.verdicts.caveat())
+}

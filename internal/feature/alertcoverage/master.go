@@ -1,0 +1,359 @@
+package alertcoverage
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
+)
+
+const (
+	roundTime = 2 * time.Second        // between rounds, and the longest wait for a node
+	briefWait = 500 * time.Millisecond // how long a search or a stop waits for fresh reports
+	maxRounds = 8                      // the most rounds that run at once
+
+	// introductionTime is how long a new worker usually takes to name its features.
+	introductionTime = 100 * time.Millisecond
+
+	// The losses of more than maxFormer nodes that have left are joined under the name otherNodes.
+	maxFormer  = 64
+	otherNodes = "(other nodes)"
+)
+
+// MasterConfig configures a Master.
+type MasterConfig struct {
+	Shelf   *Shelf // the master's own
+	Home    confine.Dir
+	Lease   ledger.Lease // nil on a fixed master
+	Members func() []member.Member
+	Absent  func() []member.Departure
+	Bucket  *alertapi.Bucket // may be nil
+	Health  *status.Board
+	Log     *slog.Logger
+}
+
+// Master keeps the records of all nodes. It is safe for concurrent use.
+type Master struct {
+	cfg      MasterConfig
+	store    *ledger.Store
+	sessions fanout.Master
+	searches chan struct{} // has an element for each round that a search waits for
+	due      chan struct{} // starts the next round early
+
+	inherited []string // see Inherited
+	verdicts  verdicts
+
+	saving sync.Mutex // guards saved; lock it before mu
+	saved  records
+
+	mu      sync.Mutex
+	records records
+	digests map[string]*lastDigest // by node
+}
+
+// OpenMaster reads the stored records. A damaged table doesn't stop the master; the nodes report again.
+func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
+	store, openErr := ledger.OpenStore(ctx, cfg.Home, ledger.Holdings, cfg.Lease) // the store works after an error too
+	store.SaveChangesSeparately()
+	saved, loadErr := load(store)
+	if err := cmp.Or(openErr, loadErr); err != nil {
+		cfg.Log.Warn("Can't open the record of the nodes' alerts; searches may not mention alerts that were lost before now.",
+			"error", err)
+	}
+	m := &Master{
+		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved), digests: map[string]*lastDigest{},
+		searches: make(chan struct{}, maxRounds/2), due: make(chan struct{}, 1),
+		verdicts: verdicts{due: make(chan struct{}, 1), byLoss: map[lossIn]verdict{}},
+	}
+	m.publish(saved)
+	if err := m.inherit(ctx); err != nil {
+		cfg.Log.Warn("Can't take over the previous master's list of nodes; absent nodes and lost alerts may go unmentioned.",
+			"error", err)
+	}
+	return m
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	handle(mux, cmdAskMe, 1, func(ctx context.Context, _ []byte) (report, error) {
+		return report{}, m.check(ctx, s.Name(), askerOf(s))
+	})
+	protocol := fanout.Protocol{Feature: feature, Command: Command.Name}
+	track := m.sessions.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
+	return func(ctx context.Context) {
+		first := time.AfterFunc(introductionTime, func() { wakeup.Notify(m.due) })
+		defer first.Stop()
+		track(ctx)
+	}
+}
+
+// Run compares and stores the nodes' reports until ctx ends.
+func (m *Master) Run(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { m.watchBucket(ctx) })
+	var failures logging.Recurring
+	for ctx.Err() == nil {
+		m.round(ctx, roundTime)
+		if err := m.save(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
+			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save which node holds which alerts; trying again.",
+				slog.Any("error", err))
+		}
+		wakeup.WaitUntil(ctx, m.due, lifecycle.Tick(roundTime))
+	}
+	return nil
+}
+
+// Flush stores the latest alerts of all nodes, before the master stops. It waits only briefly for them.
+func (m *Master) Flush(ctx context.Context) {
+	m.round(ctx, briefWait)
+	ctx, cancel := context.WithTimeout(ctx, briefWait)
+	defer cancel()
+	_ = m.save(ctx) // the next master has the last record
+}
+
+// Losses returns the periods whose alerts no node has, even if the bucket has them. It first asks
+// the nodes, but waits only briefly.
+func (m *Master) Losses(ctx context.Context) []alertapi.Loss {
+	select {
+	case m.searches <- struct{}{}:
+		m.round(ctx, briefWait)
+		<-m.searches
+	default: // the other rounds keep the records fresh
+	}
+	return m.snapshot().periods()
+}
+
+func (m *Master) snapshot() records {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return maps.Clone(m.records)
+}
+
+func (m *Master) save(ctx context.Context) error {
+	m.saving.Lock()
+	defer m.saving.Unlock()
+	all := m.snapshot()
+	m.publish(all)
+	if err := all.commit(ctx, m.store, m.saved); err != nil {
+		return fmt.Errorf("store the record of the nodes' alerts: %w", err)
+	}
+	m.saved = all
+	return nil
+}
+
+// asker sends a question to one node.
+type asker func(context.Context, question) (report, error)
+
+func askerOf(s *session.Session) asker {
+	return func(ctx context.Context, q question) (report, error) {
+		text, _ := json.Marshal(q) // it has only numbers and texts
+		reply, err := s.Request(ctx, cmdReport, text)
+		if err != nil {
+			return report{}, err
+		}
+		r, err := decode[report](reply)
+		if r.Failure != "" {
+			err = errors.New(logging.Quote(r.Failure))
+		}
+		return r, err
+	}
+}
+
+// round brings the records up to date. A node that doesn't report in time keeps its record.
+func (m *Master) round(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	askers := map[string]asker{m.cfg.Shelf.node: m.cfg.Shelf.answer}
+	for node, s := range m.sessions.Workers() {
+		if s.PeerHas(feature) {
+			askers[node] = askerOf(s)
+		}
+	}
+	m.followRoster(askers)
+
+	o := m.snapshot().outline(m.cfg.Shelf.node)
+	o.Restored = m.cfg.Shelf.restoredAt
+	digest := o.digest()
+
+	var asking sync.WaitGroup
+	for node, ask := range askers {
+		if node != o.Master {
+			ask = m.withOutline(ask, o, digest)
+		}
+		asking.Go(func() {
+			if err := m.check(ctx, node, ask); err != nil { // a search names such a node itself
+				m.cfg.Log.Debug("A node hasn't reported its files of alerts.", "node", node, "error", err)
+			}
+		})
+	}
+	asking.Wait()
+}
+
+// followRoster notes which nodes have joined, stopped or left, and ends the losses that have expired.
+func (m *Master) followRoster(askers map[string]asker) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	expected := map[string]bool{}
+	expect := func(node string) *record {
+		expected[node] = true
+		m.records[node] = cmp.Or(m.records[node], &record{})
+		return m.records[node]
+	}
+	expect(m.cfg.Shelf.node)
+	for _, d := range m.cfg.Absent() { // twice, or a worker that connects or leaves meanwhile would be missed
+		expect(d.Name)
+	}
+	for _, w := range m.cfg.Members() {
+		r := expect(w.Name)
+		if askers[w.Name] == nil && time.Since(w.Connected) > roundTime { // it runs Wazuh or an older Testudo
+			m.records[w.Name] = r.returned(func(loss) bool { return true })
+		}
+	}
+	for _, d := range m.cfg.Absent() {
+		r := expect(d.Name)
+		if d.Parting == member.Announced && r.Stopped != d.Ended.UnixMilli() {
+			stopped := r.clone()
+			stopped.Stopped = d.Ended.UnixMilli()
+			m.records[d.Name] = stopped
+		}
+	}
+
+	for node, r := range m.records {
+		if !expected[node] && !r.HasLeft {
+			r = r.left(time.Now().UnixMilli())
+		}
+		keepDays := r.KeepDays
+		if r.HasLeft {
+			keepDays = m.cfg.Shelf.keepDays()
+		}
+		m.records[node] = r.retained(keepDays, func(l loss) bool { return m.mayExpire(node, l) })
+	}
+	m.limitFormer(expected)
+	maps.DeleteFunc(m.digests, func(node string, _ *lastDigest) bool { return !expected[node] })
+}
+
+// limitFormer deletes the records of former nodes without losses, and joins the oldest of the
+// others if there are too many. The caller holds m.mu.
+func (m *Master) limitFormer(expected map[string]bool) {
+	all := m.records
+	var former []string
+	for node, r := range all {
+		switch {
+		case expected[node]:
+		case len(r.Losses) == 0:
+			delete(all, node)
+		case node != otherNodes:
+			former = append(former, node)
+		}
+	}
+	slices.SortFunc(former, func(a, b string) int { return cmp.Compare(all[a].Seen, all[b].Seen) })
+	for _, node := range former[:max(len(former)-maxFormer, 0)] {
+		joined := cmp.Or(all[otherNodes], &record{facts: facts{HasLeft: true}}).clone()
+		rest, _ := m.unsavedOf(node, all[node])
+		joined.Losses = append(joined.Losses, rest.Losses...)
+		joined.tidy()
+		all[otherNodes] = joined
+		delete(all, node)
+	}
+}
+
+// check updates the record of one node, and ends the losses whose files this node has.
+func (m *Master) check(ctx context.Context, node string, ask asker) error {
+	all := m.snapshot()
+	known := all[node]
+	if known == nil { // it has just been forgotten
+		return nil
+	}
+	found, err := all.examine(ctx, known, m.digestOf(node), ask)
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	current := m.records[node]
+	isOvertaken := current == nil || current.Seen != known.Seen || !slices.Equal(current.Files, known.Files)
+	if isOvertaken { // another round was faster
+		return nil
+	}
+	m.records[node] = current.updated(found)
+	for name, r := range m.records {
+		m.records[name] = r.without(found.regains)
+	}
+	return nil
+}
+
+func (m *Master) digestOf(node string) *lastDigest {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.digests[node] == nil {
+		m.digests[node] = new(lastDigest)
+	}
+	return m.digests[node]
+}
+
+// examine asks a node for its files, and then whether the changed files have only grown.
+func (all records) examine(ctx context.Context, known *record, digest *lastDigest, ask asker) (*findings, error) {
+	older, _ := split(known.Files)
+	r, err := ask(ctx, question{Known: digest.of(older)})
+	if err != nil {
+		return nil, err
+	}
+	if r.IsKnown {
+		r.Files = slices.Concat(older, r.Files)
+	}
+	if len(r.Files) > maxFiles || slices.ContainsFunc(r.Files, func(f file) bool { return f.Key == 0 }) {
+		return nil, errors.New("its list of files is invalid")
+	}
+
+	found := &findings{report: r, byKey: make(map[uint64]file, len(r.Files)), kept: map[file]int64{}}
+	for _, f := range r.Files {
+		found.byKey[f.Key] = f
+	}
+
+	doubtful := all.needingProof(known, found)
+	if len(doubtful) == 0 {
+		return found, nil
+	}
+	proof, err := ask(ctx, question{Verify: doubtful})
+	if err != nil {
+		return nil, err
+	}
+	if len(proof.Kept) != len(doubtful) {
+		return nil, errors.New("it hasn't verified all files")
+	}
+	for i, f := range doubtful {
+		found.kept[f] = proof.Kept[i]
+	}
+	return found, nil
+}
+
+// needingProof returns the known and the lost files whose ends differ in a node's report.
+func (all records) needingProof(known *record, found *findings) []file {
+	files := slices.Clone(known.Files)
+	for _, r := range all {
+		for _, l := range r.Losses {
+			files = append(files, l.File)
+		}
+	}
+	files = slices.DeleteFunc(files, func(f file) bool { return !found.needsProof(f) })
+	return files[:min(len(files), 2*maxFiles)]
+}

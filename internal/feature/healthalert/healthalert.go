@@ -1,0 +1,100 @@
+// Package healthalert turns the verdict on a cluster into alerts: one when a problem has lasted, and one
+// when it has ended (docs/reference/health-alerts.md). The master does that for all nodes. A worker
+// does it only for the problems that no master can report.
+//
+// It needs no knowledge of a condition: declaring and raising one is enough.
+package healthalert
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"testudo/internal/analysis/event"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+// Config holds what every watcher needs.
+type Config struct {
+	Home   confine.Dir
+	Submit func(ctx context.Context, message []byte) error // passes an event to the analysis
+	Log    *slog.Logger
+}
+
+// WatchCluster raises the alerts of a master until ctx ends. lease is nil on a fixed master.
+func WatchCluster(
+	ctx context.Context, cfg Config, lease ledger.Lease,
+	takeover Takeover, round func(context.Context) health.Assessment,
+) error {
+	w := watcher{Config: cfg, table: ledger.Alarms, lease: lease, news: takeover.events()}
+	return w.run(ctx, func() view { return takeover.view(round(ctx)) })
+}
+
+// WatchNode raises a node's own alerts until ctx ends. It runs on a master too, which may
+// have to end the alerts that it raised as a worker.
+func WatchNode(ctx context.Context, cfg Config, round func(context.Context) (health.Assessment, health.Duty)) error {
+	w := watcher{Config: cfg, table: ledger.OwnAlarms}
+	return w.run(ctx, func() view { return ownView(round(ctx)) })
+}
+
+// watcher compares the problems with the announced ones, in rounds. It stores the announced ones, so
+// that neither a restart nor a new master repeats an alert or misses an end.
+type watcher struct {
+	Config
+	table ledger.Table
+	lease ledger.Lease
+	news  []event.Health // events without an end that aren't submitted yet
+
+	failures logging.Recurring
+}
+
+func (w *watcher) run(ctx context.Context, assess func() view) error {
+	if !lifecycle.WaitTick(ctx, health.RoundInterval) { // leave the disk to a master that has just taken over
+		return nil
+	}
+	store, err := ledger.OpenStore(ctx, w.Home, w.table, w.lease) // the store works after an error too
+	w.warn(ctx, err)
+	b, err := openBook(store.All())
+	w.warn(ctx, err)
+
+	commit := func(changes map[string][]byte) error { return store.Commit(ctx, changes) }
+	for {
+		err := w.announce(ctx, b, assess())
+		w.warn(ctx, err)
+		err = b.save(commit)
+		w.warn(ctx, err)
+		if !lifecycle.WaitTick(ctx, health.RoundInterval) {
+			return nil
+		}
+	}
+}
+
+// announce submits the events of one round. After an error, the next round submits the rest.
+func (w *watcher) announce(ctx context.Context, b *book, v view) error {
+	if ctx.Err() != nil { // the view may be cut short
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, health.RoundInterval)
+	defer cancel()
+	submit := func(e event.Health) error { return w.Submit(ctx, e.Message()) }
+	for len(w.news) > 0 {
+		if err := submit(w.news[0]); err != nil {
+			return err
+		}
+		w.news = w.news[1:]
+	}
+	return b.update(time.Now(), v, submit)
+}
+
+func (w *watcher) warn(ctx context.Context, err error) {
+	if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
+		w.failures.Fail(w.Log, slog.LevelWarn,
+			"Alerts about the cluster's health may come late or twice; 'testudo status' shows all problems.",
+			slog.Any("error", err))
+	}
+}

@@ -1,0 +1,193 @@
+package ingesttoken
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/statefile"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
+	"testudo/internal/testkit/pairtest"
+)
+
+type testNode struct {
+	Node
+	*Master
+	t   *testing.T
+	dir string
+}
+
+// newNode starts a node whose table has this text, or no file for nil.
+func newNode(t *testing.T, text []byte) *testNode {
+	dir := t.TempDir()
+	check.Must(t, os.MkdirAll(filepath.Join(dir, layout.DatabaseDir), 0o700))
+	root, err := home.Open(dir)
+	check.Must(t, err)
+	t.Cleanup(func() { root.Close() })
+	if text != nil {
+		check.Must(t, statefile.Write(root, file, text))
+	}
+	counts := func() map[string]httpinput.Counts { return map[string]httpinput.Counts{"a": {Events: 1}} }
+	return &testNode{Node: Node{Open(root, nil), counts, slog.New(slog.DiscardHandler)}, t: t, dir: dir}
+}
+
+func (n *testNode) lead(lease ledger.Lease) *testNode {
+	m, err := NewMaster(n.t.Context(), MasterConfig{
+		Node:     n.Node,
+		Name:     "m",
+		Lease:    lease,
+		Expected: func() []string { return []string{"m", "w"} },
+	})
+	check.Must(n.t, err)
+	n.Master = m
+	go m.Run(n.t.Context())
+	synctest.Wait()
+	return n
+}
+
+// connect connects a joined worker.
+func (n *testNode) connect(w *testNode) (stop func()) {
+	_, _, disconnect := pairtest.Connect(n.t, "w", false, func(e *pairtest.End) {
+		e.SetIdentity(&identity.Peer{Name: "w", Role: identity.Worker})
+		e.StartsEarly = true
+		pairtest.Of(n.Offer)(e)
+	}, pairtest.Of(Worker(w.Node).Offer))
+	synctest.Wait()
+	return func() {
+		disconnect()
+		synctest.Wait()
+	}
+}
+
+func (n *testNode) do(op, name string) Report {
+	n.t.Helper()
+	report, err := n.Handle(n.t.Context(), Request{op, httpinput.Sender{Name: name}})
+	check.Must(n.t, err)
+	return report
+}
+
+func (n *testNode) want(secret string, want error) {
+	n.t.Helper()
+	if _, err := n.Table.Identify(n.t.Context(), secret); !errors.Is(err, want) {
+		n.t.Errorf("got %v, want %v", err, want)
+	}
+}
+
+func (n *testNode) text() []byte {
+	text, err := os.ReadFile(filepath.Join(n.dir, layout.Senders))
+	check.Must(n.t, err)
+	return text
+}
+
+func TestWorker_RefusesOnlyWhenCertain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, w := newNode(t, nil).lead(nil), newNode(t, nil)
+		stop := m.connect(w)
+		first := m.do(OpAdd, "a")
+		w.want(first.Token, nil)
+		for range checksPerSecond {
+			w.want(newSecret(), httpinput.ErrToken)
+		}
+		w.want(newSecret(), errUncertain)
+		stop()
+
+		second := m.do(OpRenew, "a")
+		if first.Senders[0].Events != 2 || len(first.Unreached) > 0 || fmt.Sprint(second.Unreached) != "[w]" || second.Senders[0].Tokens != 2 {
+			t.Errorf("got %+v and %+v", first, second)
+		}
+		w = newNode(t, w.text())
+		w.want(first.Token, nil)
+		w.want(second.Token, errUncertain)
+		m.do(OpRemoveOld, "a")
+		m.connect(w)
+		w.want(first.Token, httpinput.ErrToken)
+		w.want(second.Token, nil)
+		if strings.Contains(string(m.text()), second.Token[len(tokenPrefix):]) {
+			t.Error("the file has a token")
+		}
+	})
+}
+
+func TestRestore_KeepsRemovals(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, w := newNode(t, nil).lead(nil), newNode(t, nil)
+		stop := m.connect(w)
+		removed, kept := m.do(OpAdd, "a").Token, m.do(OpAdd, "b").Token
+		backup := m.text()
+		m.do(OpRemove, "a")
+		newer := m.do(OpAdd, "c").Token
+		stop()
+
+		sameDisk := newNode(t, Restored(m.dir, backup))
+		sameDisk.want(removed, httpinput.ErrToken)
+		sameDisk.want(newer, nil)
+
+		w.Table.tokens.remove(hashOf(kept)) // the worker lies
+		newDisk := newNode(t, backup).lead(nil)
+		newDisk.connect(w)
+		newDisk.want(removed, httpinput.ErrToken)
+		newDisk.want(kept, nil)
+	})
+}
+
+func TestMaster_MergesTheLedger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fixed, election := newNode(t, nil).lead(nil), new(ledgertest.Ledger)
+		removed, kept := fixed.do(OpAdd, "a").Token, fixed.do(OpAdd, "b").Token
+		first := newNode(t, fixed.text()).lead(election.Elect())
+		first.do(OpRemove, "a")
+
+		stale := newNode(t, fixed.text()).lead(election.Elect())
+		stale.want(removed, httpinput.ErrToken)
+		first.want(stale.do(OpAdd, "c").Token, errUncertain)
+		newNode(t, []byte("damaged")).lead(election.Elect()).want(kept, nil)
+	})
+}
+
+func TestMaster_DamageDoesNotSpread(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newNode(t, nil).lead(nil)
+		secret := m.do(OpAdd, "a").Token
+		w, damaged := newNode(t, m.text()), newNode(t, []byte("{")).lead(nil)
+		damaged.connect(w)
+		w.want(secret, nil)
+		damaged.want(secret, errUncertain)
+		if _, err := damaged.Handle(context.Background(), Request{Op: OpList}); err == nil || string(damaged.text()) != "{" {
+			t.Errorf("got %v and the file %s", err, damaged.text())
+		}
+	})
+}
+
+func TestAdd_RefusesOthersNames(t *testing.T) {
+	for _, name := range []string{"", "001", "[001] (web) any->x", "a:b", "a|b", "10.0.0.1", "/var/log/x", "testudo-health", "wazuh-monitord", "ossec-keepalive", "my-osquery", "sca", "aws-s3"} {
+		if checkSender(httpinput.Sender{Name: name}) == nil {
+			t.Errorf("%q is accepted", name)
+		}
+	}
+}
+
+func TestTokens_AreBounded(t *testing.T) {
+	all := tokens{}
+	for i := range maxValid + maxRemoved + 1 {
+		all[fmt.Sprint(i)] = token{Removed: int64(max(0, i+1-maxValid))}
+	}
+	all = all.merged(nil)
+	if _, hasOldest := all[fmt.Sprint(maxValid)]; hasOldest || len(all) != maxValid+maxRemoved {
+		t.Errorf("%d tokens are kept", len(all))
+	}
+	if err := (Request{OpAdd, httpinput.Sender{Name: "a"}}).add(all, "new"); err == nil {
+		t.Error("a further token is accepted")
+	}
+}

@@ -1,0 +1,28 @@
+package statusview
+
+import (
+	"net"
+
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
+)
+
+// Exposure explains who may enrol at a node. It adds nothing to /status.
+type Exposure struct {
+	Settings *config.Config `json:"-"`
+}
+
+// Explain implements health.Explainer. An open enrolment may be intended, so it is only a note. There
+// is none if other machines need a password or certificate, or can't reach the port.
+func (e Exposure) Explain() health.Finding {
+	if !e.Settings.IsEnrolmentOpen() || net.ParseIP(e.Settings.Testudo.Enrolment.Address).IsLoopback() {
+		return health.Finding{}
+	}
+	f := note("Enrolment is open to everyone who reaches %s: it needs no password and no certificate.",
+		e.Settings.EnrolmentAddress())
+	f.Name = "enrolment-open"
+	f.Remedy = "Set <use_password> to yes in etc/ossec.conf and run 'testudo reload'; " +
+		"it then writes a password to " + layout.EnrolPassword + " (docs/enrolment.md)."
+	return f
+}
