@@ -1,4 +1,4 @@
-// Package buildinfo reports the version of the running binary, from the build
+// Package buildinfo names the release of the running binary, and reports the build
 // information that the go command embeds.
 package buildinfo
 
@@ -8,8 +8,13 @@ import (
 	"strings"
 )
 
-// devel is the version of a binary that was not built from a tagged module.
-const devel = "devel"
+// The releases are listed in docs/upgrading.md. packaging/build reads the line of Release.
+const (
+	// Release is the release that this source belongs to.
+	Release = "0.5"
+	// PreviousRelease is the oldest release whose nodes can be in a cluster with this one.
+	PreviousRelease = "0.4"
+)
 
 // release is the version of a packaged build. packaging/build sets it with a linker
 // flag.
@@ -17,7 +22,8 @@ var release string
 
 // Info describes a build. Unknown fields are empty.
 type Info struct {
-	Version  string `json:"version"`            // "v1.2.0", or "devel"
+	Release  string `json:"release"`            // always Release
+	Version  string `json:"version"`            // the package's version or the commit's tag; otherwise Release
 	Revision string `json:"revision,omitempty"` // first 12 characters of the commit hash
 	Time     string `json:"time,omitempty"`     // time of the commit, in RFC 3339 format
 	Modified bool   `json:"modified,omitempty"` // the working tree had uncommitted changes
@@ -28,19 +34,16 @@ type Info struct {
 func Read() Info {
 	build, ok := debug.ReadBuildInfo()
 	if !ok {
-		return Info{Version: devel}
+		return from(&debug.BuildInfo{})
 	}
 	return from(build)
 }
 
-// Version returns Read().String(), such as "devel+3f9a51c02b11.modified".
+// Version returns Read().String(), such as "0.5+3f9a51c02b11.modified".
 func Version() string { return Read().String() }
 
 func from(build *debug.BuildInfo) Info {
-	info := Info{Version: cmp.Or(release, build.Main.Version), Go: build.GoVersion}
-	if info.Version == "" || info.Version == "(devel)" {
-		info.Version = devel
-	}
+	info := Info{Release: Release, Version: cmp.Or(release, tag(build.Main.Version), Release), Go: build.GoVersion}
 	for _, setting := range build.Settings {
 		switch setting.Key {
 		case "vcs.revision":
@@ -52,6 +55,15 @@ func from(build *debug.BuildInfo) Info {
 		}
 	}
 	return info
+}
+
+// tag returns the module's version if it comes from a tag of this release, and otherwise "".
+// Without such a tag, the go command derives a version that names no release or an earlier one.
+func tag(moduleVersion string) string {
+	if !strings.HasPrefix(moduleVersion, "v"+Release+".") {
+		return ""
+	}
+	return strings.TrimPrefix(moduleVersion, "v")
 }
 
 // String returns the version, the revision and a "modified" mark as one word. It omits

@@ -18,14 +18,15 @@ func TestInfo_String(t *testing.T) {
 		build debug.BuildInfo
 		want  string
 	}{
-		{"no version control", debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, "devel"},
-		{"nothing known", debug.BuildInfo{}, "devel"},
-		{"tagged", debug.BuildInfo{Main: debug.Module{Version: "v1.2.0"}}, "v1.2.0"},
-		{"tree", debug.BuildInfo{Main: debug.Module{Version: "(devel)"}, Settings: vcs(revision, "false")}, "devel+3f9a51c02b11"},
-		{"changed tree", debug.BuildInfo{Settings: vcs(revision, "true")}, "devel+3f9a51c02b11.modified"},
+		{"no version control", debug.BuildInfo{Main: debug.Module{Version: "(devel)"}}, Release},
+		{"nothing known", debug.BuildInfo{}, Release},
+		{"tagged", debug.BuildInfo{Main: debug.Module{Version: "v" + Release + ".2"}}, Release + ".2"},
+		{"after the tag of an earlier release", debug.BuildInfo{Main: debug.Module{Version: "v0.4.1-0.20261122110000-3f9a51c02b11"}}, Release},
+		{"tree", debug.BuildInfo{Main: debug.Module{Version: "(devel)"}, Settings: vcs(revision, "false")}, Release + "+3f9a51c02b11"},
+		{"changed tree", debug.BuildInfo{Settings: vcs(revision, "true")}, Release + "+3f9a51c02b11.modified"},
 		{"version made from the revision", debug.BuildInfo{Main: debug.Module{Version: "v0.0.0-20261122110000-3f9a51c02b11+dirty"}, Settings: vcs(revision, "true")},
-			"v0.0.0-20261122110000-3f9a51c02b11+dirty"},
-		{"short revision", debug.BuildInfo{Settings: vcs("abc", "false")}, "devel+abc"},
+			Release + "+3f9a51c02b11.modified"},
+		{"short revision", debug.BuildInfo{Settings: vcs("abc", "false")}, Release + "+abc"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
