@@ -24,6 +24,7 @@ node_dir=$programs/nodejs-22
 oidc_dir=$programs/oidc-provider-9.16.1
 opensearch_dir=$programs/opensearch-2.19.1
 seaweedfs_dir=$programs/seaweedfs-4.18
+previous_program=$programs/testudo-4af57c10 # release 0.4; a file, which only ".ci/install previous" builds
 if [[ $PATH != *"$node_dir/bin"* ]]; then
 	PATH=$node_dir/bin:$PATH:$programs/nginx/bin:$programs/prometheus/usr/bin:$programs/kubernetes/bin
 fi
@@ -39,3 +40,10 @@ if_installed() {
 find_oidc() { echo "${TESTUDO_OIDC_PROVIDER:-$(if_installed "$oidc_dir")}"; }
 find_opensearch() { echo "${TESTUDO_OPENSEARCH:-$(if_installed "$opensearch_dir")}"; }
 find_seaweedfs() { echo "${TESTUDO_SEAWEEDFS:-$(if_installed "$seaweedfs_dir")}"; }
+
+# find_previous prints the program of the release before, or nothing if the machine lacks it.
+find_previous() {
+	if [ -n "${TESTUDO_PREVIOUS_RELEASE:-}" ] || [ -x "$previous_program" ]; then
+		echo "${TESTUDO_PREVIOUS_RELEASE:-$previous_program}"
+	fi
+}

@@ -31,6 +31,13 @@ var (
 		find:   variable("TESTUDO_REFERENCE_RELEASES"),
 		gaps:   holds("%s.*/home", "4.4", "4.5", "4.6", "4.7", "4.8", "4.9", "4.10", "4.11", "4.12", "4.13", "4.14"),
 	})
+	// PreviousRelease is the program of the release before this one. Tests that need it are in
+	// e2e/cluster and have "PreviousRelease" in their names, by which .ci/run finds them.
+	PreviousRelease = row(Need{
+		tests:  "clusters with nodes of the release before",
+		remedy: "run .ci/run upgrade, or see CONTRIBUTING.md",
+		find:   variable("TESTUDO_PREVIOUS_RELEASE"),
+	})
 	// PreviousBinary is the executable of an earlier Testudo release.
 	PreviousBinary = row(Need{
 		tests:  "the rolling upgrade",
