@@ -16,6 +16,7 @@ import (
 	"testudo/internal/node/services"
 	"testudo/internal/node/statusview"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -211,9 +212,6 @@ func (b *base) reportSettings(condition status.Declaration, earlier, list []stri
 	}
 }
 
-// The pause before a failed change is retried doubles from firstRetry to lastRetry.
-const firstRetry, lastRetry = 250 * time.Millisecond, 10 * time.Second
-
 // newReloads makes Reload work. It must be built after all services that have appliers, so
 // that it also stops before them.
 func newReloads(b *base, all []*service, reloadUnlessHeld func(context.Context) error) *service {
@@ -276,7 +274,8 @@ func (b *base) retryChanges(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-l.failed:
 		}
-		for pause := firstRetry; b.settingsStatus().Failures != nil && lifecycle.Sleep(ctx, pause); pause = min(2*pause, lastRetry) {
+		backoff := retry.Policy{First: 250 * time.Millisecond, Max: 10 * time.Second}.Start()
+		for b.settingsStatus().Failures != nil && backoff.Wait(ctx) {
 			l.mu.Lock()
 			_ = b.applyLocked(ctx) // it reports its errors
 			l.mu.Unlock()

@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -19,15 +20,15 @@ import (
 // the bucket. Operators see only the part that the bucket lacks too.
 
 const (
-	// The pause before the next check of a loss doubles, because its node may still be uploading.
-	firstRecheck        = 2 * time.Second
-	lastRecheck         = time.Hour
 	recheckAfterFailure = 10 * time.Second
 	recheckAfterRefusal = 2 * time.Minute
 
 	checkTime    = 30 * time.Second
 	checksAtOnce = 16
 )
+
+// rechecks spaces the checks of a loss. They repeat, because its node may still be uploading.
+var rechecks = retry.Policy{First: 2 * time.Second, Max: time.Hour}
 
 // verdict says how much of a loss the bucket has.
 type verdict struct {
@@ -226,7 +227,7 @@ func (m *Master) checkLosses(ctx context.Context) (next time.Time) {
 	}
 	m.verdicts.mu.Lock()
 	defer m.verdicts.mu.Unlock()
-	next = time.Now().Add(lastRecheck)
+	next = time.Now().Add(rechecks.Max)
 	for in, v := range m.verdicts.byLoss {
 		if !current[in] {
 			delete(m.verdicts.byLoss, in)
@@ -259,7 +260,7 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 		return nil
 	}
 	saved, err := in.bucket.Saved(ctx, in.Lost)
-	v.pause = min(max(2*v.pause, firstRecheck), lastRecheck)
+	v.pause = rechecks.Grow(v.pause)
 	switch {
 	case ctx.Err() != nil || alertbucket.IsOutage(err):
 		v.pause = min(v.pause, recheckAfterFailure)
@@ -267,7 +268,7 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 		v.pause = min(v.pause, recheckAfterRefusal)
 	case saved >= in.Until:
 		v.saved = saved
-		v.pause = lastRecheck
+		v.pause = rechecks.Max
 	default:
 		v.saved = saved
 	}

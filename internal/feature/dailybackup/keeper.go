@@ -15,6 +15,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/terminal"
@@ -27,7 +28,6 @@ const TimeLimit = 12 * time.Hour
 
 const (
 	settleTime = 2 * time.Second // a new master first serves its workers and its local socket
-	firstRetry = 5 * time.Second // doubles up to probeTime
 	probeTime  = 10 * time.Minute
 	clockTime  = time.Minute // between checks of the clock, which may jump
 	// restFactor times its own duration is the least pause after a failed backup, up to maxRest.
@@ -148,7 +148,8 @@ func (k *Keeper) RunStandby(ctx context.Context, health *status.Board, isEligibl
 func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time.Duration, round func(config.DailyBackup, int) error) {
 	defer health.ClearOwn()
 	lifecycle.Sleep(ctx, settleTime)
-	for failures := 0; ctx.Err() == nil; {
+	backoff := retry.Policy{First: 5 * time.Second, Max: probeTime}.Start()
+	for ctx.Err() == nil {
 		wakeup.Clear(k.wake)
 		settings, _ := k.state()
 		if !settings.IsUsed() {
@@ -158,13 +159,11 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 		}
 		began := time.Now()
 		pause := interval
-		if round(settings, failures) == nil {
-			failures = 0
+		if round(settings, backoff.Failures()) == nil {
+			backoff.Reset()
 		} else {
-			backoff := min(firstRetry<<min(failures, 10), probeTime)
 			rest := min(restFactor*time.Since(began), maxRest)
-			pause = max(backoff, rest)
-			failures++
+			pause = max(backoff.Next(), rest)
 		}
 		wakeup.WaitUntil(ctx, k.wake, time.After(pause))
 	}

@@ -223,8 +223,8 @@ func TestJob_BacksOff(t *testing.T) {
 	var j job
 	for _, minutes := range []time.Duration{1, 2, 4, 8, 16, 32, 64, 128, 256, 360, 360} {
 		j.record(io.EOF, 24*time.Hour, slog.New(slog.DiscardHandler))
-		if j.pause != minutes*time.Minute {
-			t.Errorf("the pause is %v, want %d minutes", j.pause, minutes)
+		if pause := time.Until(j.retry).Round(time.Minute); pause != minutes*time.Minute {
+			t.Errorf("the pause is %v, want %d minutes", pause, minutes)
 		}
 	}
 }

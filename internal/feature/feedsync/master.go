@@ -18,13 +18,13 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 )
 
 const (
-	// The pause between two rounds with a worker doubles from roundPause to maxRoundPause while they fail.
-	roundPause    = 5 * time.Second
-	maxRoundPause = 2 * time.Minute
+	// roundPause is the pause between two rounds with a worker. It grows while they fail.
+	roundPause = 5 * time.Second
 	// reportWait is how long a report waits for the workers' rounds.
 	reportWait = 3 * time.Second
 )
@@ -99,17 +99,16 @@ func (m *Master) serve(ctx context.Context, p *peer) {
 	health := m.supplier.Health.Scope()
 	defer health.ClearOwn()
 	var outcome chan<- error
-	pause := roundPause
+	backoff := retry.Policy{First: roundPause, Max: 2 * time.Minute}.Start()
 	for {
 		v := m.store.view()
 		err := m.round(ctx, p, v)
 		tick := v.tick(roundPause)
 		if err == nil {
-			pause = roundPause
+			backoff.Reset()
 			health.ClearOwn()
 		} else {
-			tick = time.After(pause)
-			pause = min(2*pause, maxRoundPause)
+			tick = time.After(backoff.Next())
 		}
 		isRelevant := v.whyOff == "" || errors.Is(err, errUntrusted)
 		if err != nil && isRelevant && ctx.Err() == nil {

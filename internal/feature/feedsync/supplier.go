@@ -13,12 +13,13 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/download"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/throttle"
 )
 
-// The pause after a failed download doubles from firstRetry to lastRetry.
-const firstRetry, lastRetry = time.Minute, 6 * time.Hour
+// downloadRetries spaces the attempts after a failed download.
+var downloadRetries = retry.Policy{First: time.Minute, Max: 6 * time.Hour}
 
 // Supplier takes imports, downloads feeds and reports missing ones during one role of a node. On a
 // worker it is idle, unless the master supplies no feeds.
@@ -46,7 +47,7 @@ type job struct {
 	force  bool
 
 	err      error // of the last attempt
-	pause    time.Duration
+	failed   int   // the number of failed attempts in a row
 	retry    time.Time
 	failures logging.Recurring
 }
@@ -186,14 +187,14 @@ func (s *Supplier) startNext(ctx context.Context, v *view, running *sync.WaitGro
 func (j *job) record(err error, interval time.Duration, log *slog.Logger) {
 	j.err = err
 	if err == nil {
-		j.pause = 0
+		j.failed = 0
 		j.failures.Recovered(log, "The download of a feed works again.")
 		return
 	}
-	j.pause = min(max(2*j.pause, firstRetry), lastRetry, interval)
-	wait := j.pause
+	j.failed++
+	wait := min(downloadRetries.Pause(j.failed), interval)
 	if refusal, ok := errors.AsType[*download.StatusError](err); ok {
-		wait = max(wait, min(refusal.RetryAfter, lastRetry))
+		wait = max(wait, min(refusal.RetryAfter, downloadRetries.Max))
 	}
 	j.retry = time.Now().Add(wait)
 	j.failures.Fail(log, slog.LevelWarn, "Can't download a feed of vulnerabilities, so it stays as it is; retrying.",

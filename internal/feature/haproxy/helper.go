@@ -20,6 +20,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -135,7 +136,7 @@ func (h *Helper) Run(ctx context.Context) error {
 		if h.leftDrained {
 			wait = settleTime
 		}
-		if sleep(ctx, wait) != nil {
+		if !lifecycle.Sleep(ctx, wait) {
 			return nil //nolint:nilerr // the role has ended
 		}
 	}

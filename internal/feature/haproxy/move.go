@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/sorted"
 )
 
@@ -55,7 +57,7 @@ func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) err
 	err = h.reconnect(ctx, c, batch{agents: ids})
 	wait := seconds(h.Settings.StabilityTime)
 	if state.surplus > 0 && surplus >= state.surplus {
-		wait = max(wait, min(2*state.backoff, maxBackoff))
+		wait = max(wait, retry.Policy{Max: maxBackoff}.Grow(state.backoff))
 	}
 	*state = imbalance{time.Now().Add(wait), wait, surplus}
 	return err
@@ -64,8 +66,8 @@ func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) err
 // migrate moves the agents from HAProxy's old process to the new one, before
 // hard-stop-after cuts them all off at once.
 func (h *Helper) migrate(ctx context.Context, c *client, before []Server, agents map[string][]string) error {
-	if err := sleep(ctx, settleTime); err != nil {
-		return err
+	if !lifecycle.Sleep(ctx, settleTime) {
+		return ctx.Err()
 	}
 	after, err := c.readServers(ctx)
 	if err != nil || !slices.ContainsFunc(after, Server.takesAgents) {
@@ -119,7 +121,8 @@ func (h *Helper) reconnectTo(ctx context.Context, c *client, b batch) (err error
 	if err := h.reconnect(ctx, c, b); err != nil {
 		return err
 	}
-	return sleep(ctx, settleTime-seconds(h.Settings.ChunkPause))
+	lifecycle.Sleep(ctx, settleTime-seconds(h.Settings.ChunkPause))
+	return ctx.Err()
 }
 
 // readTargets is like readServers, but fails if the agents of b would have nowhere to go.
@@ -144,18 +147,9 @@ func (h *Helper) reconnect(ctx context.Context, c *client, b batch) (failure err
 		if err != nil {
 			failure = fmt.Errorf("ask agents to reconnect: %w", err)
 		}
-		if err := sleep(ctx, seconds(h.Settings.ChunkPause)); err != nil {
-			return err
+		if !lifecycle.Sleep(ctx, seconds(h.Settings.ChunkPause)) {
+			return ctx.Err()
 		}
 	}
 	return failure
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

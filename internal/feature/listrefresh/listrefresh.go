@@ -26,15 +26,14 @@ import (
 	"testudo/internal/platform/download/weburl"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 )
 
-const (
-	timeout = 5 * time.Minute
-	// The pause after a failure doubles from firstRetry to lastRetry.
-	firstRetry = time.Minute
-	lastRetry  = time.Hour
-)
+const timeout = 5 * time.Minute
+
+// downloadRetries spaces the attempts after a failure.
+var downloadRetries = retry.Policy{First: time.Minute, Max: time.Hour}
 
 // staleList means that the master can't refresh a list from its URL, and hasn't for two of its
 // periods, or since it became the master.
@@ -61,8 +60,8 @@ type Refresher struct {
 type feed struct {
 	config.ListSource
 	due       time.Time
-	pause     time.Duration // before the next retry; 0 after a success
-	succeeded time.Time     // zero before the first success
+	failed    int       // the number of failed attempts in a row
+	succeeded time.Time // zero before the first success
 	failures  logging.Recurring
 
 	// The last accepted download.
@@ -98,7 +97,7 @@ func (r *Refresher) round(ctx context.Context, now time.Time) {
 			r.feeds[source] = &feed{ListSource: source}
 		}
 		f := r.feeds[source]
-		isDeleted := f.pause == 0 && r.lacks(f)
+		isDeleted := f.failed == 0 && r.lacks(f)
 		if now.Before(f.due) && !isDeleted {
 			continue
 		}
@@ -177,13 +176,13 @@ func (r *Refresher) record(f *feed, now time.Time, err error) {
 	if err == nil {
 		f.succeeded = now
 		f.due = now.Add(f.Every)
-		f.pause = 0
+		f.failed = 0
 		f.failures.Recovered(r.Log, f.Path()+" is current again.")
 		r.Health.Clear(staleList.For(f.Name))
 		return
 	}
-	f.pause = min(max(2*f.pause, firstRetry), lastRetry, f.Every)
-	f.due = now.Add(f.pause)
+	f.failed++
+	f.due = now.Add(min(downloadRetries.Pause(f.failed), f.Every))
 	f.failures.Fail(r.Log, slog.LevelWarn, "Can't refresh "+f.Path()+", so it stays as it is; retrying.", slog.Any("error", err))
 
 	effect := "The file doesn't exist, so rules that need it don't fire."

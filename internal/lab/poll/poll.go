@@ -6,19 +6,16 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
-// Sleep waits for d. It returns the error of ctx if ctx ends first.
+// Sleep is [lifecycle.Sleep] for a step of a run, which returns an error: that of ctx, if it has ended.
 func Sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
+	if d > 0 {
+		lifecycle.Sleep(ctx, d)
 	}
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return ctx.Err()
 }
 
 // Until calls check immediately and then once per interval, until check reports done or

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/lab/poll"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/retry"
 )
 
 // node is one node of the cluster.
@@ -144,16 +144,12 @@ func (c *client) close() {
 	}
 }
 
-const (
-	firstPause = 20 * time.Millisecond
-	maxPause   = time.Second
-)
-
 // withRetry calls work with the connection. If the connection is lost, it reconnects
 // with backoff and calls work again, until ctx ends. All commands of a simulation are
 // safe to repeat.
 func (c *client) withRetry(ctx context.Context, work func(*wdb.Conn) error) error {
-	for pause := firstPause; ; pause = min(2*pause, maxPause) {
+	backoff := retry.Policy{First: 20 * time.Millisecond, Max: time.Second}.Start()
+	for {
 		err := c.reconnect(ctx)
 		if err == nil {
 			if err = work(c.conn); !errors.Is(err, wdb.ErrLost) {
@@ -164,7 +160,7 @@ func (c *client) withRetry(ctx context.Context, work func(*wdb.Conn) error) erro
 			c.conn.Close()
 			c.conn = nil
 		}
-		if poll.Sleep(ctx, pause) != nil {
+		if !backoff.Wait(ctx) {
 			return fmt.Errorf("database of %s: %w", c.node.name, errors.Join(context.Cause(ctx), err))
 		}
 	}

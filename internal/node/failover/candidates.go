@@ -11,6 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 )
 
@@ -33,9 +34,9 @@ type admission struct {
 // backoff spaces the attempts to begin the election. It is kept outside admission, because each
 // attempt disconnects the workers, which resets their admissions.
 type backoff struct {
-	next    time.Time
-	pause   time.Duration
-	failure error
+	next     time.Time
+	failures int
+	failure  error
 }
 
 // try calls f, unless the last call has failed too recently. It returns the last call's
@@ -46,8 +47,9 @@ func (b *backoff) try(f func() error) error {
 			*b = backoff{}
 			return nil
 		}
-		b.pause = min(max(2*b.pause, time.Minute), time.Hour)
-		b.next = time.Now().Add(b.pause)
+		b.failures++
+		pause := retry.Policy{First: time.Minute, Max: time.Hour}.Pause(b.failures)
+		b.next = time.Now().Add(pause)
 	}
 	return b.failure
 }

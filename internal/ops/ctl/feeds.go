@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/retry"
 )
 
 // spreadTimeout is how long a command waits for the workers to get new feeds.
@@ -98,12 +98,13 @@ func (t Target) UpdateFeeds(ctx context.Context, force bool) (feedsync.Report, e
 }
 
 func (t Target) pollFeeds(ctx context.Context, isPending func(*feedsync.Report) bool) (feedsync.Report, error) {
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+	backoff := retry.Policy{First: 50 * time.Millisecond, Max: 2 * time.Second}.Start()
+	for {
 		report, err := t.Feeds(ctx)
 		if err != nil || !isPending(&report) {
 			return report, err
 		}
-		if !lifecycle.Sleep(ctx, pause) {
+		if !backoff.Wait(ctx) {
 			return report, ctx.Err()
 		}
 	}

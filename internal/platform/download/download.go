@@ -9,11 +9,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/platform/download/weburl"
+	"testudo/internal/platform/retry"
 )
 
 const maxRedirects = 10
@@ -36,15 +36,6 @@ type StatusError struct {
 
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("the server answers %d %s", e.Code, http.StatusText(e.Code))
-}
-
-// parseRetryAfter reads a number of seconds or a date. It returns 0 for any other text.
-func parseRetryAfter(header string) time.Duration {
-	if date, err := http.ParseTime(header); err == nil {
-		return max(time.Until(date), 0)
-	}
-	seconds, _ := strconv.ParseUint(header, 10, 31) // 0 after a syntax error
-	return time.Duration(seconds) * time.Second
 }
 
 // Version holds a server's validators of a file. The zero value makes a request unconditional.
@@ -111,7 +102,7 @@ func (c Client) get(ctx context.Context, address string, known Version, w io.Wri
 	case code == http.StatusNotModified && known != Version{}:
 		return Result{Version: known, IsUnchanged: true}, nil
 	case code != http.StatusOK:
-		return Result{}, &StatusError{code, parseRetryAfter(answer.Header.Get("Retry-After"))}
+		return Result{}, &StatusError{code, retry.After(answer.Header)}
 	}
 
 	size, err := io.Copy(w, io.LimitReader(answer.Body, c.MaxBytes+1))

@@ -9,7 +9,6 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
@@ -24,13 +23,12 @@ import (
 	"github.com/minio/minio-go/v7/pkg/signer"
 
 	"testudo/internal/platform/credential"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/objectstore/storeconfig"
+	"testudo/internal/platform/retry"
 )
 
 const (
 	attempts         = 3
-	retryPause       = 100 * time.Millisecond // triples after each attempt
 	connectTime      = 10 * time.Second
 	idleConnections  = 128
 	maxDocumentBytes = 16 << 20
@@ -166,7 +164,7 @@ func ask[T any](ctx context.Context, c *client, r request) (document T, err erro
 // retry repeats an attempt while another one may help.
 func (c *client) retry(ctx context.Context, attempt func() error) (err error) {
 	defer func() { c.hintAtEndpoint(err) }()
-	pause := retryPause
+	backoff := retry.Policy{First: 200 * time.Millisecond, Max: time.Second, Factor: 3, Jitter: 0.5}.Start()
 	for n := 1; ; n++ {
 		err := attempt()
 		if err == nil || n == attempts {
@@ -178,10 +176,9 @@ func (c *client) retry(ctx context.Context, attempt func() error) (err error) {
 		if !isTransient(err) {
 			return err
 		}
-		if !lifecycle.Sleep(ctx, pause+rand.N(pause)) { //nolint:gosec // jitter
+		if !backoff.Wait(ctx) {
 			return ctx.Err()
 		}
-		pause *= 3
 	}
 }
 

@@ -37,6 +37,13 @@ func (p Policy) Pause(failures int) time.Duration {
 	return pause - time.Duration(cut*float64(pause))
 }
 
+// Grow returns the pause that follows a given one, without jitter; First follows 0. It serves code
+// that also shortens or lengthens its pause for other reasons.
+func (p Policy) Grow(pause time.Duration) time.Duration {
+	rest := Policy{First: pause, Max: p.Max, Factor: p.Factor}
+	return min(max(rest.Pause(2), p.First), p.Max)
+}
+
 // Start returns a Backoff that has counted no failure.
 func (p Policy) Start() Backoff { return Backoff{policy: p} }
 

@@ -21,6 +21,9 @@ func TestPolicy_Pause(t *testing.T) {
 			if got := policy.Pause(failures); got != want {
 				t.Errorf("%+v after %d failures: got %v, want %v", policy, failures, got, want)
 			}
+			if failures > 0 && policy.Grow(pauses[failures-1]) != want {
+				t.Errorf("%+v: %v doesn't grow to %v", policy, pauses[failures-1], want)
+			}
 		}
 	}
 }

@@ -60,6 +60,7 @@ func TestRules(t *testing.T) {
 		"sizes":     m.checkSizes(),
 		"habits":    m.checkHabits(),
 		"headers":   m.checkHeaders(),
+		"retries":   m.checkRetries(),
 		"skips":     m.checkSkips(),
 		"private":   m.checkPrivate(),
 	} {

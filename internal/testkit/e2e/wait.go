@@ -5,6 +5,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"testudo/internal/platform/lifecycle"
 )
 
 // Patience is the timeout of a wait. It is long because the machine may be busy.
@@ -27,9 +29,7 @@ func RunInBackground(t testing.TB, run func(context.Context)) {
 // Pause sleeps for d, for example to kill a node at a random moment.
 func Pause(t *testing.T, d time.Duration) {
 	t.Helper()
-	select {
-	case <-time.After(d):
-	case <-t.Context().Done():
+	if !lifecycle.Sleep(t.Context(), d) {
 		t.FailNow()
 	}
 }

@@ -209,12 +209,8 @@ func (s *Store) RunBackups(ctx context.Context) error {
 				wait = backupRetry
 			}
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if !lifecycle.Sleep(ctx, wait) {
 			return nil
-		case <-timer.C:
 		}
 	}
 }

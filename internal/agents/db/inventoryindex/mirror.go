@@ -19,6 +19,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/opensearch"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/throttle"
 	"testudo/internal/platform/wakeup"
@@ -30,6 +31,9 @@ const (
 	inspectEvery = 15 * time.Second
 	maxBackoff   = time.Minute
 )
+
+// roundRetries spaces the rounds with an index that fails.
+var roundRetries = retry.Policy{First: roundPause, Max: maxBackoff}
 
 // Config configures a Mirror.
 type Config struct {
@@ -87,7 +91,7 @@ type target struct {
 	refreshed func() error // refreshes the index, once in a round
 	inspectAt time.Time
 	err       error // of the last attempt
-	backoff   time.Duration
+	failures  int   // failed rounds in a row
 	failure   error // in this round; guarded by Mirror.mu
 }
 
@@ -188,10 +192,10 @@ func (m *Mirror) round(ctx context.Context, now time.Time) {
 	for i := range m.targets {
 		switch t := &m.targets[i]; {
 		case t.failure != nil:
-			t.backoff = min(max(2*t.backoff, roundPause), maxBackoff)
-			t.err, t.failure, t.inspectAt = t.failure, nil, now.Add(t.backoff)
+			t.failures++
+			t.err, t.failure, t.inspectAt = t.failure, nil, now.Add(roundRetries.Pause(t.failures))
 		case ready.has(i):
-			t.err, t.backoff = nil, 0
+			t.err, t.failures = nil, 0
 		}
 	}
 	if ctx.Err() == nil {

@@ -16,6 +16,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/retry"
 )
 
 const (
@@ -298,7 +299,9 @@ func (s *Server) linger(c *conn) error {
 func (s *Server) arrived(c *conn, wire *peekedConn) bool {
 	err := s.linger(c)
 	reset := wire.reset || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
-	for pause := time.Millisecond; ; pause *= 2 {
+	backoff := retry.Policy{First: time.Millisecond, Max: lingerTime}.Start()
+	for {
+		pause := backoff.Next()
 		left, err := unacknowledged(c.net)
 		switch {
 		case err != nil:

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/lifecycle"
 )
 
 const (
@@ -61,11 +62,9 @@ func lockKeys(ctx context.Context, root confine.Dir) (release func(), err error)
 		if held {
 			return func() { f.Close() }, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, lockRetry) {
 			f.Close()
 			return nil, context.Cause(ctx)
-		case <-time.After(lockRetry):
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -22,15 +22,15 @@ const (
 	// Otherwise a slow insert could delay a new agent's key for so long that another
 	// agent may take over the registration.
 	databaseTimeout = 4 * time.Second
-	// minRetryPause and maxRetryPause bound the backoff between retries.
-	minRetryPause = time.Second
-	maxRetryPause = 10 * time.Second
 	// retryBatch is how many queued changes are tried concurrently. The database
 	// commits concurrent changes in one transaction.
 	retryBatch = 64
 
 	queueName = "enrolment database"
 )
+
+// rowRetries spaces the attempts to write queued changes.
+var rowRetries = retry.Policy{First: time.Second, Max: 10 * time.Second}
 
 // conditionRows means that new agents have keys, but can't be added to the database yet.
 var conditionRows = status.Declaration{
@@ -239,20 +239,13 @@ func (r *rowWriter) report(err error) {
 
 // run retries queued changes, with backoff, until ctx ends.
 func (r *rowWriter) run(ctx context.Context) {
-	for pause := minRetryPause; ; {
-		if !wakeup.Wait(ctx, r.wake) {
-			return
-		}
-		for r.hasBacklog() {
-			if !lifecycle.Sleep(ctx, pause) {
-				break
-			}
-			pause = min(2*pause, maxRetryPause)
+	for wakeup.Wait(ctx, r.wake) {
+		backoff := rowRetries.Start()
+		for r.hasBacklog() && backoff.Wait(ctx) {
 			if r.flush(ctx) {
-				pause = minRetryPause
+				backoff.Reset()
 			}
 		}
-		pause = minRetryPause
 	}
 }
 

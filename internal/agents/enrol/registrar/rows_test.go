@@ -37,7 +37,7 @@ func TestRows_DatabaseOutage(t *testing.T) {
 			t.Error(all)
 		}
 		w.db.setError(nil)
-		advance(maxRetryPause)
+		advance(rowRetries.Max)
 		live := w.liveKeys(t)
 		if len(live) != 199 || w.db.len() != len(live) {
 			t.Errorf("%d keys, %d rows", len(live), w.db.len())

@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -42,11 +42,7 @@ func (k *KeyRequests) Ask(query string) {
 	}
 }
 
-const (
-	sendTime   = time.Second
-	firstPause = time.Second
-	maxPause   = 30 * time.Second
-)
+const sendTime = time.Second
 
 // Run sends queries until ctx ends. While the socket is unavailable, it retries the
 // current query with backoff and discards the queued ones.
@@ -59,7 +55,8 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 			return nil
 		case query = <-k.queries:
 		}
-		for pause := firstPause; ; pause = min(2*pause, maxPause) {
+		backoff := retry.Policy{First: time.Second, Max: 30 * time.Second}.Start()
+		for {
 			err := k.socket.Send(context.WithoutCancel(ctx), []byte(query), sendTime)
 			if err == nil {
 				k.failing.Recovered(k.log, "Key requests can be sent again")
@@ -67,7 +64,7 @@ func (k *KeyRequests) Run(ctx context.Context) error {
 			}
 			_ = k.socket.Close() // reconnect on the next attempt, in case the daemon has restarted
 			k.failing.Fail(k.log, slog.LevelWarn, "Could not communicate with key request queue. Is the module running?", slog.Any("err", err))
-			if !lifecycle.Sleep(ctx, pause) {
+			if !backoff.Wait(ctx) {
 				return nil
 			}
 			k.drop()

@@ -23,6 +23,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 )
 
 // stallTimeout ends a push if the agent accepts nothing for this long.
@@ -233,11 +234,6 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 	return p.sendMessage(ctx, j, []byte("#!-close file "))
 }
 
-const (
-	firstWait = 5 * time.Millisecond
-	maxWait   = 200 * time.Millisecond
-)
-
 // sendMessage sends one message, retrying with backoff while the agent's queue is full.
 func (p *Pusher) sendMessage(ctx context.Context, j *job, text []byte) error {
 	id, err := agent.ParseID(j.to.ID)
@@ -245,7 +241,8 @@ func (p *Pusher) sendMessage(ctx context.Context, j *job, text []byte) error {
 		return err
 	}
 	began := time.Time{}
-	for wait := firstWait; ; wait = min(2*wait, maxWait) {
+	backoff := retry.Policy{First: 5 * time.Millisecond, Max: 200 * time.Millisecond}.Start()
+	for {
 		err := p.try(j, text)
 		if !errors.Is(err, listener.ErrQueueFull) {
 			if err == nil {
@@ -259,7 +256,7 @@ func (p *Pusher) sendMessage(ctx context.Context, j *job, text []byte) error {
 		if time.Since(began) > stallTimeout {
 			return errSlow
 		}
-		if !p.yield(ctx, wait) {
+		if !p.yield(ctx, backoff.Next()) {
 			return context.Cause(ctx)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -79,9 +80,7 @@ func Run(ctx context.Context, o Options) error {
 	}
 	for len(jobs) > 0 && ctx.Err() == nil {
 		next := slices.MinFunc(jobs, func(a, b *job) int { return a.due.Compare(b.due) })
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Until(next.due)):
+		if lifecycle.Sleep(ctx, time.Until(next.due)) {
 			next.runAndReport(ctx)
 		}
 	}

@@ -18,12 +18,11 @@ import (
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/blockgzip"
 	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/wakeup"
 )
 
 const (
-	firstPause, maxPause = time.Second, 15 * time.Second // between attempts
-
 	// indexTime is how long a span with whole blocks waits for the node's index, which saves parsing them.
 	indexTime = 2500 * time.Millisecond
 	// A flood is planned floodFactor times as often, so that uploading it fits into the minute.
@@ -108,7 +107,7 @@ func (u *Uploader) Open(report forward.Reporter) {
 
 // Run implements forward.Mirror.
 func (u *Uploader) Run(ctx context.Context) {
-	backoff := firstPause
+	backoff := retry.Policy{First: time.Second, Max: 15 * time.Second}.Start()
 	for ctx.Err() == nil {
 		pause, err := u.turn(ctx)
 		if ctx.Err() != nil {
@@ -116,11 +115,10 @@ func (u *Uploader) Run(ctx context.Context) {
 		}
 		u.report.Attempted(err)
 		if err == nil {
-			backoff = firstPause
+			backoff.Reset()
 			pause = min(pause, time.Until(u.planTime()))
 		} else {
-			pause = min(backoff, u.o.Interval)
-			backoff = min(2*backoff, maxPause)
+			pause = min(backoff.Next(), u.o.Interval)
 		}
 		wakeup.WaitUntil(ctx, u.wake, time.After(pause))
 	}

@@ -19,7 +19,8 @@ const (
 // waiting ones. It halves a refused batch, and leaves a single refused alert to deliver, which
 // tells an outage from an offending alert.
 func (f *Forwarder) deliverBatch(ctx, sending context.Context, first *Alert) bool {
-	for pause := firstPause; ctx.Err() == nil; {
+	backoff := sendRetries.Start()
+	for ctx.Err() == nil {
 		if f.skipIfOld(first) {
 			return true
 		}
@@ -38,9 +39,8 @@ func (f *Forwarder) deliverBatch(ctx, sending context.Context, first *Alert) boo
 		case ctx.Err() != nil:
 		case isDown:
 			f.reportSend(0, err)
-			f.wait(ctx, unavailable.delay(pause))
+			f.wait(ctx, unavailable.delay(backoff.Next()))
 			f.pollAcksIfDue(sending)
-			pause = min(2*pause, maxPause)
 		case len(batch) == 1:
 			return f.deliver(ctx, sending, batch)
 		default:

@@ -5,8 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"time"
+
+	"testudo/internal/platform/retry"
 )
 
 // bulkInterval is the shortest time between two deliveries of a Bulk that isn't full.
@@ -116,7 +117,9 @@ func (f *Forwarder) fill(ctx context.Context) (added int, isFull bool) {
 // flush retries until every added record is finished, or ctx ends. Resend gives up at once
 // if the destination has acknowledged nothing yet, because its settings are probably wrong.
 func (f *Forwarder) flush(ctx, sending context.Context) error {
-	for pause := firstPause; ; pause = min(2*pause, maxPause) {
+	// The jitter keeps the nodes of a cluster from returning at the same moment.
+	backoff := retry.Policy{First: firstPause, Max: maxPause, Jitter: 0.5}.Start()
+	for {
 		outcome, err := f.d.Bulk.Flush(sending)
 		if err != nil && ctx.Err() != nil {
 			return ctx.Err()
@@ -133,10 +136,9 @@ func (f *Forwarder) flush(ctx, sending context.Context) error {
 			return nil
 		}
 		if outcome.Delivered > 0 { // the destination works, and only limits the rate
-			pause = firstPause
+			backoff.Reset()
 		}
-		// The jitter keeps the nodes of a cluster from returning at the same moment.
-		f.wait(ctx, max(pause-rand.N(pause/2), firstPause)) //nolint:gosec // no secret
+		f.wait(ctx, max(backoff.Next(), firstPause))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}

@@ -30,10 +30,10 @@ type foldSender struct {
 	behindAt  time.Time // alerts after this time are new
 	overtakes int       // messages of new alerts since the oldest message had its turn
 
-	pause       time.Duration // the latest delay after a failure; 0 after a success
-	retryAt     time.Time     // when refused messages may be tried again
-	hasAccepted bool          // no refusal has followed the latest success
-	mustProbe   bool          // the next attempt is for a random refused message
+	failures    int       // failed attempts in a row
+	retryAt     time.Time // when refused messages may be tried again
+	hasAccepted bool      // no refusal has followed the latest success
+	mustProbe   bool      // the next attempt is for a random refused message
 }
 
 // deliverFolded delivers q, and the alerts that follow, until no alert waits. From the time
@@ -134,8 +134,8 @@ func (f *foldSender) attempt(ctx, sending context.Context, m *message) {
 }
 
 func (f *foldSender) backOff() time.Duration {
-	f.pause = min(max(2*f.pause, firstPause), maxPause)
-	return f.pause
+	f.failures++
+	return sendRetries.Pause(f.failures)
 }
 
 func (f *foldSender) accepted(m *message) {
@@ -156,7 +156,7 @@ func (f *foldSender) accepted(m *message) {
 	f.reportSend(delivered, nil)
 	f.queue.remove(m)
 	f.saveQueue(f.queue)
-	f.pause = 0
+	f.failures = 0
 	f.retryAt = time.Time{}
 	f.hasAccepted = true
 }

@@ -14,11 +14,12 @@ import (
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 )
 
 const (
 	pollInterval = 200 * time.Millisecond // how often to check for new alerts at the end of the file
-	firstPause   = time.Second            // delay before the first retry; doubles up to maxPause
+	firstPause   = time.Second            // delay before the first retry
 	maxPause     = time.Minute
 	stopGrace    = 2 * time.Second // time that a delivery gets to finish when the node stops
 
@@ -35,6 +36,9 @@ const (
 	removedMessage = "A destination is no longer in use; the alerts that were waiting for it won't be sent."
 	skippedCause   = "older than notifications.max_age"
 )
+
+// sendRetries spaces the attempts to deliver to a destination that fails.
+var sendRetries = retry.Policy{First: firstPause, Max: maxPause}
 
 // Forwarder delivers alerts to one destination.
 type Forwarder struct {
@@ -344,7 +348,8 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 	}
 	retries := f.d.Retries
 	isOvertaken := false
-	for pause := firstPause; ctx.Err() == nil; pause = min(2*pause, maxPause) {
+	backoff := sendRetries.Start()
+	for ctx.Err() == nil {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
 			return true
 		}
@@ -355,7 +360,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		}
 		f.reportAttempt(alerts, err)
 		if err == nil {
-			if pause > firstPause || isOvertaken || len(f.ahead) > 0 { // it has failed before
+			if backoff.Failures() > 0 || isOvertaken || len(f.ahead) > 0 { // it has failed before
 				f.evidence = evidence{}
 			}
 			f.reportCuts(alerts)
@@ -363,6 +368,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 			f.markSent()
 			return true
 		}
+		pause := backoff.Next()
 		if unavailable, ok := errors.AsType[*unavailableError](err); ok {
 			f.wait(ctx, unavailable.delay(pause))
 			f.pollAcksIfDue(sending)
@@ -383,7 +389,7 @@ func (f *Forwarder) deliver(ctx, sending context.Context, alerts []*Alert) bool 
 		default:
 			if isOvertaken = f.overtake(ctx, sending, ambiguous.pause); isOvertaken {
 				retries = f.d.Retries
-				pause = firstPause / 2
+				backoff.Reset()
 			} else {
 				f.wait(ctx, pause)
 			}

@@ -24,7 +24,8 @@ const refusedMessage = "A destination didn't accept an alert; it is not sent aga
 // are too old, or whose notice the destination has accepted.
 func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert) bool {
 	var split splitter
-	for pause := firstPause; ctx.Err() == nil; {
+	backoff := sendRetries.Start()
+	for ctx.Err() == nil {
 		if alerts = slices.DeleteFunc(alerts, f.skipIfOld); len(alerts) == 0 {
 			return true
 		}
@@ -36,7 +37,7 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 			f.settle(part, split.cause)
 			split.accepted(part)
 			alerts = alerts[len(part):]
-			pause = firstPause
+			backoff.Reset()
 		case ctx.Err() != nil:
 		case !split.isRefusal(err) || !split.refused(part, err):
 			if IsRejected(err) {
@@ -47,8 +48,7 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 			} else {
 				f.reportSend(0, err)
 			}
-			f.wait(ctx, pause)
-			pause = min(2*pause, maxPause)
+			f.wait(ctx, backoff.Next())
 		case split.refusals > freeRefusals:
 			f.wait(ctx, refusalPause)
 		}

@@ -12,13 +12,13 @@ import (
 	"net/http/httptrace"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 )
 
 const (
@@ -152,30 +152,5 @@ func (w *webhook) requestedPause(header http.Header) time.Duration {
 	if w.pause != nil {
 		return w.pause(w.url, header)
 	}
-	return retryAfter(header, time.Second)
-}
-
-// parsePause reads a number of units, and returns at most an hour. It returns 0 for any other text.
-func parsePause(text string, unit time.Duration) time.Duration {
-	if n, err := strconv.ParseFloat(text, 64); err == nil && n > 0 {
-		return time.Duration(min(n*float64(unit), float64(time.Hour)))
-	}
-	return 0
-}
-
-// retryAfter reads the header Retry-After. A date is compared with the server's own clock.
-func retryAfter(header http.Header, unit time.Duration) time.Duration {
-	value := header.Get("Retry-After")
-	if pause := parsePause(value, unit); pause > 0 {
-		return pause
-	}
-	until, err := http.ParseTime(value)
-	if err != nil {
-		return 0
-	}
-	now, err := http.ParseTime(header.Get("Date"))
-	if err != nil {
-		now = time.Now()
-	}
-	return max(until.Sub(now), 0)
+	return retry.After(header)
 }

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/retry"
 )
 
 // service describes a receiver's protocol (docs/reference/notifications.md#built-in-messages).
@@ -171,9 +172,9 @@ func discordPause(u *url.URL, header http.Header) time.Duration {
 	if modernDiscord.MatchString(u.Path) {
 		unit = time.Second
 	}
-	pause := retryAfter(header, unit)
+	pause := retry.AfterIn(header, unit)
 	if pause > 0 && header.Get("X-RateLimit-Remaining") == "0" {
-		return max(pause, parsePause(header.Get("X-RateLimit-Reset-After"), time.Second))
+		return max(pause, retry.ParsePause(header.Get("X-RateLimit-Reset-After"), time.Second))
 	}
 	return pause
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/home"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -145,12 +146,10 @@ func (s *Store) lockDir(ctx context.Context) (unlock func(), err error) {
 			return unlock, nil
 		}
 		if errors.Is(err, unix.EWOULDBLOCK) {
-			select {
-			case <-time.After(10 * time.Millisecond):
+			if lifecycle.Sleep(ctx, 10*time.Millisecond) {
 				continue
-			case <-ctx.Done():
-				err = context.Cause(ctx)
 			}
+			err = context.Cause(ctx)
 		}
 		unlock()
 		return nil, fmt.Errorf("lock %s: %w", Dir, err)

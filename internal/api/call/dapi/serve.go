@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 )
 
 const (
@@ -24,10 +25,8 @@ const (
 	maxInline = 256 << 10
 	maxID     = 128 // maximum length of a request ID
 
-	// If the peer refuses a chunked transfer, it is tried up to stringTries times. The
-	// pause starts at stringPause and doubles each time.
+	// If the peer refuses a chunked transfer, it is tried up to stringTries times.
 	stringTries = 6
-	stringPause = 100 * time.Millisecond
 )
 
 // errAskerGone is the cancellation cause for a request whose sender no longer waits for
@@ -205,17 +204,14 @@ func (l *link) sendAnswer(ctx context.Context, id string, data session.Pieces) e
 // sendString sends data as a chunked transfer and returns the transfer's ID. It retries
 // if the peer has no room for another transfer.
 func (l *link) sendString(ctx context.Context, data session.Pieces) (string, error) {
-	pause := stringPause
+	backoff := retry.Policy{First: 100 * time.Millisecond, Max: 2 * time.Second}.Start()
 	for try := 1; ; try++ {
 		sid, err := l.s.SendString(ctx, data...)
 		var remote *session.RemoteError
 		if try == stringTries || !errors.As(err, &remote) || remote.Command != cmdNewString {
 			return sid, err
 		}
-		select {
-		case <-time.After(pause):
-			pause *= 2
-		case <-ctx.Done():
+		if !backoff.Wait(ctx) {
 			return "", context.Cause(ctx)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/retry"
 )
 
 // ClientOptions sets a client's timeouts and limits. Zero values select the defaults.
@@ -87,18 +88,13 @@ func newClient(conn net.Conn, o ClientOptions) *Client {
 // non-blocking connect to a Unix socket then fails instead of waiting.
 func dial(ctx context.Context, path string) (*net.UnixConn, error) {
 	addr := &net.UnixAddr{Name: path, Net: "unix"}
-	pause := time.Millisecond
+	backoff := retry.Policy{First: time.Millisecond, Max: 50 * time.Millisecond}.Start()
 	for {
 		conn, err := net.DialUnix("unix", nil, addr)
 		if !errors.Is(err, syscall.EAGAIN) {
 			return conn, err
 		}
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-			pause = min(2*pause, 50*time.Millisecond)
-		case <-ctx.Done():
-			t.Stop()
+		if !backoff.Wait(ctx) {
 			return nil, fmt.Errorf("connect to socket %s: %w", path, context.Cause(ctx))
 		}
 	}

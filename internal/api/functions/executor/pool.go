@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 )
 
 // Pool runs requests in processes of the external program. It implements dapi.Fallback.
@@ -137,11 +138,8 @@ func (p *Pool) failed() {
 }
 
 func (p *Pool) failedLocked() {
-	pause := p.cfg.PauseMax
-	if p.failures < 16 {
-		pause = min(pause, p.cfg.Pause<<p.failures)
-	}
 	p.failures++
+	pause := retry.Policy{First: p.cfg.Pause, Max: p.cfg.PauseMax}.Pause(p.failures)
 	p.resume = time.Now().Add(pause)
 }
 

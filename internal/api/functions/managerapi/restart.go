@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/owned"
 	"testudo/internal/platform/unixsock"
 )
@@ -78,8 +79,6 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 	if err != nil {
 		return nil, errcode.Wrap(errcode.ExecQueueRefused, nil, err)
 	}
-	retry := time.NewTicker(lockRetryInterval)
-	defer retry.Stop()
 	for {
 		switch err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
 		case err == nil:
@@ -87,9 +86,7 @@ func (a *API) lock(ctx context.Context) (unlock func(), err error) {
 		case !errors.Is(err, syscall.EWOULDBLOCK) && !errors.Is(err, syscall.EINTR):
 			return nil, errors.Join(errcode.Wrap(errcode.ExecQueueRefused, nil, err), file.Close())
 		}
-		select {
-		case <-retry.C:
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, lockRetryInterval) {
 			return nil, errors.Join(cancelCause(ctx), file.Close())
 		}
 	}

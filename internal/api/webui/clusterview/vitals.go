@@ -80,9 +80,7 @@ func (s *Service) Run(ctx context.Context) error {
 			now.cpu = time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 		}
 		s.meter.add(now)
-		select {
-		case <-time.After(lifecycle.Aligned(sampleEvery)):
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, lifecycle.Aligned(sampleEvery)) {
 			return nil
 		}
 	}

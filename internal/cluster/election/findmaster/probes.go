@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/retry"
 )
 
 const (
@@ -122,9 +123,9 @@ func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration,
 	var masterLossy atomic.Bool // the master's latest full probe didn't come back
 	for _, t := range all {
 		probers.Go(func() {
-			for n, wait := 0, pause; ctx.Err() == nil; lifecycle.Sleep(ctx, wait) {
+			plainBackoff := retry.Policy{First: 2 * pause, Max: maxPlainPause}.Start()
+			for n := 0; ctx.Err() == nil; n++ {
 				due := t.Role == masterport.Master && (n%fullProbeEvery == 0 || !t.passed)
-				n++
 				if t = w.probe(ctx, t, full && (due || masterLossy.Load())); t.Role == masterport.Master {
 					masterLossy.Store(t.losses > 0)
 				}
@@ -133,9 +134,10 @@ func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration,
 				case <-ctx.Done():
 				}
 				if t.Role == masterport.Plain {
-					wait = min(2*wait, maxPlainPause)
+					plainBackoff.Wait(ctx)
 				} else {
-					wait = pause
+					plainBackoff.Reset()
+					lifecycle.Sleep(ctx, pause)
 				}
 			}
 		})

@@ -152,15 +152,10 @@ func (c *workerLink) run(ctx context.Context) {
 
 func (c *workerLink) retryBacklog(ctx context.Context) {
 	log := c.s.Log().With(logging.Task(task))
-	for {
-		select {
-		case <-time.After(lifecycle.Aligned(retryPause)):
-			attempt, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
-			c.m.backlog.retry(attempt, log)
-			cancel()
-		case <-ctx.Done():
-			return
-		}
+	for lifecycle.Sleep(ctx, lifecycle.Aligned(retryPause)) {
+		attempt, cancel := context.WithTimeout(ctx, c.m.cfg.Timeout)
+		c.m.backlog.retry(attempt, log)
+		cancel()
 	}
 }
 

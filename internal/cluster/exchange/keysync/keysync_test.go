@@ -232,7 +232,7 @@ func TestExchange_KeepsTheFileWhileItCannotBeSaved(t *testing.T) {
 		p.mu.Lock()
 		p.refusal = nil
 		p.mu.Unlock()
-		pairtest.Quiet(maxRetryTime)
+		pairtest.Quiet(followRetries.Max)
 		if !p.w.InStep(t.Context()) || len(p.worker.file()) > 0 || len(p.health.All()) > 0 {
 			t.Errorf("file %q, conditions %v", p.worker.file(), p.health.All())
 		}

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -22,11 +22,12 @@ import (
 const (
 	// batchTime is the pause after a change, so that a burst of enrolments arrives in batches.
 	batchTime = 50 * time.Millisecond
-	// retryTime is the pause after a failure. It doubles up to maxRetryTime, because a repair reads all keys.
-	retryTime, maxRetryTime = time.Second, 16 * time.Second
 	// awaitTime is how long Await waits for a key.
 	awaitTime = 2 * time.Second
 )
+
+// followRetries spaces the attempts after a failure. The pause grows, because a repair reads all keys.
+var followRetries = retry.Policy{First: time.Second, Max: 16 * time.Second}
 
 // condBehind means that a worker can't get or write the master's keys, and refuses new agents
 // (docs/internals/client-keys.md#between-nodes).
@@ -148,9 +149,10 @@ func (c *workerSession) run(ctx context.Context) {
 		return
 	}
 	c.log = c.s.Log().With(logging.Task("Agents' keys"))
-	for pause := retryTime; ctx.Err() == nil; {
+	backoff := followRetries.Start()
+	for ctx.Err() == nil {
 		if !c.failed.Load() {
-			pause = retryTime
+			backoff.Reset()
 		}
 		changed, err := c.follow(ctx)
 		switch {
@@ -161,8 +163,7 @@ func (c *workerSession) run(ctx context.Context) {
 			text := "Can't get the master's keys, so new agents are refused here: " + logging.Quote(err.Error())
 			c.failing.Fail(c.log, slog.LevelError, text+"; retrying.")
 			c.cfg.Health.Raise(condBehind, text, "Check this node's disk and its "+layout.Keys+", and 'testudo doctor' on the master.")
-			lifecycle.Sleep(ctx, pause)
-			pause = min(2*pause, maxRetryTime)
+			backoff.Wait(ctx)
 		case changed:
 			wakeup.WaitUntil(ctx, c.hurry, time.After(batchTime))
 		}

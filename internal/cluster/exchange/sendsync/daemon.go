@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/admit"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -104,7 +105,8 @@ func (d *daemon) askEmbedded(ctx context.Context, worker string, message []byte)
 // connect dials the daemon's socket. While the listen backlog is full the dial fails
 // with EAGAIN, and connect retries with backoff until ctx ends.
 func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
-	for pause := time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
+	backoff := retry.Policy{First: time.Millisecond, Max: 100 * time.Millisecond}.Start()
+	for {
 		conn, err := unixsock.Dial(ctx, d.path, unixsock.LengthPrefix(), d.limit)
 		switch {
 		case err == nil:
@@ -119,11 +121,7 @@ func (d *daemon) connect(ctx context.Context) (*unixsock.Client, error) {
 		default:
 			return nil, errcode.Wrap(errcode.SocketMissing, d.name(), err)
 		}
-		t := time.NewTimer(pause)
-		select {
-		case <-t.C:
-		case <-ctx.Done():
-			t.Stop()
+		if !backoff.Wait(ctx) {
 			return nil, d.busy(ctx)
 		}
 	}

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
-
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/errcode"
@@ -18,6 +16,7 @@ import (
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/retry"
 	"testudo/internal/platform/status"
 )
 
@@ -100,9 +99,7 @@ func (w *Worker) Connected() time.Time {
 // lasts at least Retry resets the pause. With an elected master, the pause starts at
 // electedPause, each new term resets it, and it ends early if the Finder has a better route.
 func (w *Worker) Run(ctx context.Context) error {
-	pause := backoff.NewExponentialBackOff()
-	pause.MaxInterval = w.cfg.Retry * 2 / 3 // with the backoff's jitter of ±50 %, the longest pause is Retry
-	w.resetPause(pause, 0)
+	backoff := w.reconnects(0).Start()
 	var lastTerm uint64
 	for ctx.Err() == nil {
 		if !w.findRoute(ctx) {
@@ -111,7 +108,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		began := time.Now()
 		welcome, moved := w.connectWatched(ctx)
 		if term := w.Route().Term; term != lastTerm || welcome && time.Since(began) >= w.cfg.Retry {
-			w.resetPause(pause, term)
+			backoff = w.reconnects(term).Start()
 			lastTerm = term
 		}
 		switch {
@@ -122,7 +119,7 @@ func (w *Worker) Run(ctx context.Context) error {
 			w.search.hurry = false
 			w.wait(ctx, w.cfg.Retry/10)
 		default:
-			w.wait(ctx, min(pause.NextBackOff(), w.cfg.Retry))
+			w.wait(ctx, backoff.Next())
 		}
 	}
 	return nil
@@ -133,12 +130,14 @@ func (w *Worker) Run(ctx context.Context) error {
 // a probe.
 const electedPause = 30 * time.Millisecond
 
-func (w *Worker) resetPause(pause *backoff.ExponentialBackOff, term uint64) {
-	pause.InitialInterval = max(w.cfg.Retry/10, 10*time.Millisecond)
+// reconnects returns the pauses between attempts in a term, which is 0 with a fixed master.
+// Each pause lies within 50 % of its mean.
+func (w *Worker) reconnects(term uint64) retry.Policy {
+	mean := max(w.cfg.Retry/10, 10*time.Millisecond)
 	if term != 0 {
-		pause.InitialInterval = min(pause.InitialInterval, electedPause)
+		mean = min(mean, electedPause)
 	}
-	pause.Reset()
+	return retry.Policy{First: mean * 3 / 2, Max: w.cfg.Retry, Factor: 1.5, Jitter: 2.0 / 3}
 }
 
 // attempt holds the outcome of one connection to the master. A goroutine of the session
