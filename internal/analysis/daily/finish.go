@@ -40,12 +40,12 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 	failed.add(w.endNotices())
 
 	if w.Settings.Compress && failed.first == nil && !w.blocksCut.Equal(today) {
-		for _, sh := range st {
-			w.cutIntoBlocks(ctx, sh.past)
+		for _, l := range st {
+			w.cutIntoBlocks(ctx, l.past)
 		}
 		w.blocksCut = today
 	}
-	if slices.ContainsFunc(st, func(sh *shelf) bool { return sh.isLate }) {
+	if slices.ContainsFunc(st, func(l *listing) bool { return l.isLate }) {
 		failed.add(errStillOpen)
 	}
 	return failed.first

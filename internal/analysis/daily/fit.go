@@ -27,8 +27,8 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 		w.isOverLimit = w.oversize(st, limit, nil) != nil
 		w.measureLag(st)
 		isFull := false
-		for _, sh := range st {
-			err := w.finishShelf(ctx, sh)
+		for _, l := range st {
+			err := w.finishListing(ctx, l)
 			failed.add(err)
 			isFull = isFull || isDiskFull(err)
 		}
@@ -47,23 +47,23 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 	}
 }
 
-// finishShelf signs and compresses past days. With a limit of size, it also compresses the
+// finishListing signs and compresses past days. With a limit of size, it also compresses the
 // finished files of today.
-func (w *worker) finishShelf(ctx context.Context, sh *shelf) error {
-	if err := w.finishSeries(ctx, sh.past); err != nil {
+func (w *worker) finishListing(ctx context.Context, l *listing) error {
+	if err := w.finishSeries(ctx, l.past); err != nil {
 		return err
 	}
-	if sh.cut == nil || !w.Settings.Compress || !w.Retention.MaxSize.IsSet() {
+	if l.cut == nil || !w.Settings.Compress || !w.Retention.MaxSize.IsSet() {
 		return nil
 	}
-	for i, p := range sh.cut.parts {
+	for i, p := range l.cut.parts {
 		if p.plain && p.compressed {
 			// Leave a real conflict until the day is over, because the next number is in use.
-			if isCopy, err := w.isCopy(ctx, sh.name(sh.cut.date, p.number)); !isCopy {
+			if isCopy, err := w.isCopy(ctx, l.name(l.cut.date, p.number)); !isCopy {
 				return err
 			}
 		}
-		if err := w.compressDay(ctx, sh.cut.with(sh.cut.parts[i:i+1]...)); err != nil {
+		if err := w.compressDay(ctx, l.cut.with(l.cut.parts[i:i+1]...)); err != nil {
 			return err
 		}
 	}
@@ -73,12 +73,12 @@ func (w *worker) finishShelf(ctx context.Context, sh *shelf) error {
 // measureAgain updates the sizes after a compression. An open file counts with at most the size at
 // which the journal cuts it, because a larger one is about to be compressed.
 func (w *worker) measureAgain(st stock) {
-	for _, sh := range st {
-		for _, d := range sh.all {
+	for _, l := range st {
+		for _, d := range l.all {
 			w.measure(d)
 		}
-		if sh.open != nil {
-			sh.open.bytes = min(sh.open.bytes, w.sizeLimit(sh.series)/dayfile.PartsPerLimit)
+		if l.open != nil {
+			l.open.bytes = min(l.open.bytes, w.sizeLimit(l.series)/dayfile.PartsPerLimit)
 		}
 	}
 }

@@ -64,30 +64,30 @@ func MeasureGrowth(cfg *config.Config, now time.Time) map[uint64]Growth {
 	all := map[uint64]Growth{}
 	for device, disk := range w.byDisk(st) {
 		g := Growth{limit: w.sizeLimit(disk[0].series)}
-		for _, sh := range disk {
-			g.Stored += bytesOf(sh.all...)
-			g.trends = append(g.trends, w.trendOf(sh, now))
+		for _, l := range disk {
+			g.Stored += bytesOf(l.all...)
+			g.trends = append(g.trends, w.trendOf(l, now))
 		}
 		all[device] = g
 	}
 	return all
 }
 
-func (w *worker) trendOf(sh *shelf, now time.Time) (t trend) {
-	t.maxDays, _ = keepDays(w.Retention, sh.series)
+func (w *worker) trendOf(l *listing, now time.Time) (t trend) {
+	t.maxDays, _ = keepDays(w.Retention, l.series)
 	var recent, days, latest float64
-	for i, d := range sh.past {
+	for i, d := range l.past {
 		size := w.finalSize(d)
 		t.past += size
 		t.freed += float64(bytesOf(d)) - size
-		if len(sh.past)-i <= averagedDays && (d.signed || len(d.parts) > 0) {
+		if len(l.past)-i <= averagedDays && (d.signed || len(d.parts) > 0) {
 			recent += size
 			days++
 			latest = size
 		}
 	}
 
-	for _, d := range sh.all {
+	for _, d := range l.all {
 		if !d.date.Equal(dateOf(now)) || len(d.parts) == 0 {
 			continue
 		}
@@ -99,7 +99,7 @@ func (w *worker) trendOf(sh *shelf, now time.Time) (t trend) {
 		recent += size
 		days += elapsed
 		latest = max(latest, size)
-		if sh.cut == nil || sh.cut.hasPlain() { // otherwise the files are compressed during the day
+		if l.cut == nil || l.cut.hasPlain() { // otherwise the files are compressed during the day
 			t.written = (float64(bytesOf(d)) - size) / elapsed
 			t.pending = t.written * max(0, 1-elapsed)
 		}

@@ -34,8 +34,8 @@ type lag struct {
 // measureLag resets w.lag to the size of past days' uncompressed files, and clears the warning.
 func (w *worker) measureLag(st stock) {
 	w.lag = lag{start: time.Now()}
-	for _, sh := range st {
-		for _, d := range sh.past {
+	for _, l := range st {
+		for _, d := range l.past {
 			w.lag.left += w.uncompressedBytes(d)
 		}
 	}

@@ -96,8 +96,8 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 		return Plan{}, err
 	}
 	plan := Plan{Limits: retention.Limits(), IsOver: w.exceeds(st, retention.MaxSize)}
-	for _, sh := range st {
-		plan.Stored += bytesOf(sh.all...)
+	for _, l := range st {
+		plan.Stored += bytesOf(l.all...)
 	}
 	if isOwn {
 		waits, err := retentiondelay.Load(w.Home)
@@ -171,9 +171,9 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 		deleted.add(s.day, nil)
 	}
 
-	for _, sh := range st {
-		for _, d := range sh.all {
-			if isNeeded(sh.series) {
+	for _, l := range st {
+		for _, d := range l.all {
+			if isNeeded(l.series) {
 				w.removeIndexes(d)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 
 // This file lists a home's dated files, and decides which of them a retention doesn't keep.
 
-// shelf holds the days of one series, the oldest first.
-type shelf struct {
+// listing holds the days of one series, the oldest first.
+type listing struct {
 	series
 	all    []*day
 	past   []*day // the days that are over
@@ -26,49 +26,49 @@ type shelf struct {
 	cut  *day  // the earlier files of its day
 }
 
-// stock holds the shelves in the order of journalSeries.
-type stock []*shelf
+// stock holds the listings in the order of journalSeries.
+type stock []*listing
 
 // takeStock lists the journal's files. After an error, the unreadable series are empty.
 func (w *worker) takeStock(today time.Time) (stock, error) {
 	var failed failures
-	shelves := make(stock, len(journalSeries))
+	listings := make(stock, len(journalSeries))
 	for i, s := range journalSeries {
 		days, _, err := s.list(w.Home)
 		failed.add(err)
 		for _, d := range days {
 			w.measure(d)
 		}
-		shelves[i] = w.shelve(s, days, today)
+		listings[i] = w.newListing(s, days, today)
 	}
-	return shelves, failed.first
+	return listings, failed.first
 }
 
-func (w *worker) shelve(s series, days []*day, today time.Time) *shelf {
-	sh := &shelf{series: s, all: days}
+func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
+	l := &listing{series: s, all: days}
 	end := today
 	if open, ok := w.openDay(s, days); ok && open.Before(today) {
 		end = open
-		sh.isLate = true
+		l.isLate = true
 	}
 	for _, d := range days {
 		if d.date.Before(end) {
-			sh.past = append(sh.past, d)
+			l.past = append(l.past, d)
 		} else if d.date.Equal(end) && w.OwnsFiles {
-			w.findOpen(sh, d)
+			w.findOpen(l, d)
 		}
 	}
 	// If yesterday has no log file, add an empty day, so that it still gets a checksum
 	// file, as in Wazuh.
 	yesterday := today.AddDate(0, 0, -1)
-	if !sh.isLate && len(sh.past) > 0 && sh.past[len(sh.past)-1].date.Before(yesterday) {
-		sh.past = append(sh.past, &day{series: s, date: yesterday})
+	if !l.isLate && len(l.past) > 0 && l.past[len(l.past)-1].date.Before(yesterday) {
+		l.past = append(l.past, &day{series: s, date: yesterday})
 	}
-	return sh
+	return l
 }
 
-// findOpen sets sh.open and sh.cut, which share the parts of d.
-func (w *worker) findOpen(sh *shelf, d *day) {
+// findOpen sets l.open and l.cut, which share the parts of d.
+func (w *worker) findOpen(l *listing, d *day) {
 	open := slices.IndexFunc(d.parts, func(p part) bool { return w.isLinked(d, p) })
 	if open < 0 {
 		return
@@ -76,10 +76,10 @@ func (w *worker) findOpen(sh *shelf, d *day) {
 	if w.IsStopped && d.parts[open].bytes > 0 {
 		open++
 	} else {
-		sh.open = &d.parts[open]
+		l.open = &d.parts[open]
 	}
 	if open > 0 {
-		sh.cut = d.with(d.parts[:open:open]...)
+		l.cut = d.with(d.parts[:open:open]...)
 	}
 }
 
@@ -158,13 +158,13 @@ type surplus struct {
 // ageing returns the days that have expired, or will within the time of a warning. If byDate
 // isn't set, it counts the days that have files.
 func (st stock) ageing(r config.RetentionSettings, today time.Time, byDate bool) (found []surplus) {
-	for _, sh := range st {
-		keep, limit := keepDays(r, sh.series)
+	for _, l := range st {
+		keep, limit := keepDays(r, l.series)
 		warning := min(maxNoticeDays, (keep+1)/2) // a short retention must leave time for ordinary deliveries
-		for i, d := range sh.past {
+		for i, d := range l.past {
 			// With checksums, every day on which the node ran has a file. Counting these days
 			// means that a clock that jumps far ahead deletes only one day, not all of them.
-			age := len(sh.past) - i
+			age := len(l.past) - i
 			if byDate {
 				age = int(today.Sub(d.date) / oneDay)
 			}
@@ -176,13 +176,13 @@ func (st stock) ageing(r config.RetentionSettings, today time.Time, byDate bool)
 	return found
 }
 
-// byDisk groups the shelves by the devices of their directories.
+// byDisk groups the listings by the devices of their directories.
 func (w *worker) byDisk(st stock) map[uint64]stock {
 	disks := map[uint64]stock{}
-	for _, sh := range st {
+	for _, l := range st {
 		var dir syscall.Stat_t
-		if syscall.Stat(w.path(sh.Dir), &dir) == nil {
-			disks[dir.Dev] = append(disks[dir.Dev], sh)
+		if syscall.Stat(w.path(l.Dir), &dir) == nil {
+			disks[dir.Dev] = append(disks[dir.Dev], l)
 		}
 	}
 	return disks
@@ -209,9 +209,9 @@ func (w *worker) oversize(st stock, limit config.SizeLimit, gone []surplus) (fou
 // deletable returns one day value for each finished file, in the order of deletion, and the size
 // of all files. Within one date, alerts.json comes last, because searches read it.
 func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
-	for _, sh := range slices.Backward(st) {
-		used += bytesOf(sh.all...)
-		for _, d := range append(slices.Clip(sh.past), sh.cut) {
+	for _, l := range slices.Backward(st) {
+		used += bytesOf(l.all...)
+		for _, d := range append(slices.Clip(l.past), l.cut) {
 			switch {
 			case d == nil:
 			case isGone[d]:

@@ -104,28 +104,28 @@ func (c *Backup) upload(e *command.Env, source *recovery.Source) (*recovery.Arch
 		return nil, fmt.Errorf("%s lies inside bucket.url, so whoever may read alerts would get the node's secrets; "+
 			"use another bucket or prefix", c.File)
 	}
-	shelf, name, err := recovery.OpenShelf(store)
+	folder, name, err := recovery.OpenFolder(store)
 	if err != nil {
 		return nil, err
 	}
-	defer shelf.Close()
-	archive, err := source.Upload(e.Ctx, shelf, name)
+	defer folder.Close()
+	archive, err := source.Upload(e.Ctx, folder, name)
 	return archive, withRemedy(err)
 }
 
-func (c *Restore) openShelf() (_ *recovery.Shelf, name string, err error) {
+func (c *Restore) openFolder() (_ *recovery.Folder, name string, err error) {
 	settings := settingsOf(home.LocateNew(c.Home))
-	return recovery.OpenShelf(c.config(c.File, settings))
+	return recovery.OpenFolder(c.config(c.File, settings))
 }
 
 // list prints the backups at the URL.
 func (c *Restore) list(e *command.Env) error {
-	shelf, _, err := c.openShelf()
+	folder, _, err := c.openFolder()
 	if err != nil {
 		return err
 	}
-	defer shelf.Close()
-	all, err := shelf.List(e.Ctx)
+	defer folder.Close()
+	all, err := folder.List(e.Ctx)
 	if err != nil {
 		return withRemedy(err)
 	}
@@ -138,13 +138,13 @@ func (c *Restore) list(e *command.Env) error {
 
 // download copies the archive at the URL, or the newest below it, and makes c.File its URL.
 func (c *Restore) download(e *command.Env) (*os.File, error) {
-	shelf, name, err := c.openShelf()
+	folder, name, err := c.openFolder()
 	if err != nil {
 		return nil, err
 	}
-	defer shelf.Close()
+	defer folder.Close()
 	if name == "" {
-		newest, err := shelf.Newest(e.Ctx)
+		newest, err := folder.Newest(e.Ctx)
 		if err != nil {
 			return nil, withRemedy(err)
 		}
@@ -152,7 +152,7 @@ func (c *Restore) download(e *command.Env) (*os.File, error) {
 		c.File = terminal.Printable(newest.URL)
 		fmt.Fprintf(e.Err, "The newest backup is %s; --list shows the others.\n", c.File)
 	}
-	content, err := shelf.Open(e.Ctx, name)
+	content, err := folder.Open(e.Ctx, name)
 	if err != nil {
 		return nil, withRemedy(err)
 	}

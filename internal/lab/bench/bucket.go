@@ -170,7 +170,7 @@ func (b *uploadBench) settle(ctx context.Context) (cpu [2]time.Duration, err err
 	ctx, cancel := context.WithTimeout(ctx, b.settings.Interval+5*time.Minute)
 	defer cancel()
 	err = poll.Until(ctx, 100*time.Millisecond, func() (bool, error) {
-		waiting, err := bucketout.ShelfOf(b.settings, false).Inspect()
+		waiting, err := bucketout.CatalogueOf(b.settings, false).Inspect()
 		return waiting.Bytes == 0, err
 	})
 	if err != nil {

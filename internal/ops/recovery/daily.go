@@ -34,7 +34,7 @@ func SaveDaily(ctx context.Context, dir string, job dailybackup.Job) (dailybacku
 	}
 	defer source.Close()
 	source.Pacer = job.Pacer
-	archive, err := source.Upload(ctx, &Shelf{job.Store, at}, "")
+	archive, err := source.Upload(ctx, &Folder{job.Store, at}, "")
 	if err != nil {
 		return dailybackup.Saved{}, err
 	}

@@ -20,15 +20,15 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// Shelf is the folder of a store that holds backups.
-type Shelf struct {
+// Folder is the place in a store that holds backups.
+type Folder struct {
 	store objectstore.Store
 	at    storeconfig.Location
 }
 
-// OpenShelf opens the store at c.URL. If that is the URL of an archive, it opens its folder, and
+// OpenFolder opens the store at c.URL. If that is the URL of an archive, it opens its folder, and
 // also returns its name. The caller must call Close.
-func OpenShelf(c objectstore.Config) (_ *Shelf, name string, err error) {
+func OpenFolder(c objectstore.Config) (_ *Folder, name string, err error) {
 	at, err := storeconfig.Parse(c.URL)
 	if err != nil {
 		return nil, "", err
@@ -41,7 +41,7 @@ func OpenShelf(c objectstore.Config) (_ *Shelf, name string, err error) {
 	if err != nil {
 		return nil, "", err
 	}
-	return &Shelf{store, at}, name, nil
+	return &Folder{store, at}, name, nil
 }
 
 func isArchive(at storeconfig.Location) bool {
@@ -50,26 +50,26 @@ func isArchive(at storeconfig.Location) bool {
 }
 
 // Close closes the store.
-func (s *Shelf) Close() { s.store.Close() }
+func (f *Folder) Close() { f.store.Close() }
 
 // URL returns the URL of an archive.
-func (s *Shelf) URL(name string) string { return s.at.Join(name).String() }
+func (f *Folder) URL(name string) string { return f.at.Join(name).String() }
 
 // Open downloads an archive.
-func (s *Shelf) Open(ctx context.Context, name string) (*objectstore.Reader, error) {
-	return s.store.Read(ctx, name, objectstore.Range{})
+func (f *Folder) Open(ctx context.Context, name string) (*objectstore.Reader, error) {
+	return f.store.Read(ctx, name, objectstore.Range{})
 }
 
-// Upload adds the archive to a shelf. An empty name stands for one that Shelf.List knows. The
+// Upload adds the archive to a folder. An empty name stands for one that Folder.List knows. The
 // archive is verified on the way, and appears in the store only after that.
-func (s *Source) Upload(ctx context.Context, shelf *Shelf, name string) (_ *Archive, err error) {
+func (s *Source) Upload(ctx context.Context, folder *Folder, name string) (_ *Archive, err error) {
 	if name == "" {
 		if name, err = s.storedName(); err != nil {
 			return nil, err
 		}
 	}
-	if err := objectstore.Probe(ctx, shelf.store, name); err != nil { // before any secret is sent
-		return nil, fmt.Errorf("%s: %w", shelf.at, err)
+	if err := objectstore.Probe(ctx, folder.store, name); err != nil { // before any secret is sent
+		return nil, fmt.Errorf("%s: %w", folder.at, err)
 	}
 
 	var (
@@ -80,21 +80,21 @@ func (s *Source) Upload(ctx context.Context, shelf *Shelf, name string) (_ *Arch
 	from, to := io.Pipe()
 	sum := sha256.New()
 	writer.Go(func() {
-		archive, writeErr = s.Stream(ctx, io.MultiWriter(to, sum), shelf.URL(name))
+		archive, writeErr = s.Stream(ctx, io.MultiWriter(to, sum), folder.URL(name))
 		_ = to.CloseWithError(writeErr) // the upload fails with it
 	})
-	err = shelf.store.AddStream(ctx, name, from)
+	err = folder.store.AddStream(ctx, name, from)
 	_ = from.Close() // ends the writer
 	writer.Wait()
-	if err == nil || writeErr == nil && shelf.has(ctx, name, sum.Sum(nil)) { // only the answer may be lost
+	if err == nil || writeErr == nil && folder.has(ctx, name, sum.Sum(nil)) { // only the answer may be lost
 		return archive, nil
 	}
 	return nil, err
 }
 
-// has reports whether the shelf has an archive with this SHA-256.
-func (s *Shelf) has(ctx context.Context, name string, want []byte) bool {
-	stored, err := s.Open(ctx, name)
+// has reports whether the folder has an archive with this SHA-256.
+func (f *Folder) has(ctx context.Context, name string, want []byte) bool {
+	stored, err := f.Open(ctx, name)
 	if err != nil {
 		return false
 	}

@@ -23,7 +23,7 @@ const (
 // storedForm also matches the default name of a backup in a file, which has no role.
 var storedForm = lazyregexp.New(`^testudo-(.+?)(?:-((?:master|standby)-[0-9a-f]{8}|standby|worker|witness))?-(\d{8}-\d{6})\.tar\.gz$`)
 
-// Stored is a backup on a shelf, as its name describes it.
+// Stored is a backup in a folder, as its name describes it.
 type Stored struct {
 	Name  string    `json:"-"`
 	URL   string    `json:"url"`
@@ -35,8 +35,8 @@ type Stored struct {
 }
 
 // List returns the backups that have a default name, the oldest first. It fails if there are none.
-func (s *Shelf) List(ctx context.Context) (all []Stored, _ error) {
-	for e, err := range s.store.List(ctx, objectstore.Query{Prefix: "testudo-", Folders: true, Limit: maxStored}) {
+func (f *Folder) List(ctx context.Context) (all []Stored, _ error) {
+	for e, err := range f.store.List(ctx, objectstore.Query{Prefix: "testudo-", Folders: true, Limit: maxStored}) {
 		if err != nil {
 			return nil, err
 		}
@@ -51,11 +51,11 @@ func (s *Shelf) List(ctx context.Context) (all []Stored, _ error) {
 			zone = time.Local
 		}
 		if made, err := time.ParseInLocation(storedTime, parts[3], zone); err == nil {
-			all = append(all, Stored{Name: e.Name, URL: s.URL(e.Name), Node: node, Made: made, Bytes: e.Size, role: role})
+			all = append(all, Stored{Name: e.Name, URL: f.URL(e.Name), Node: node, Made: made, Bytes: e.Size, role: role})
 		}
 	}
 	if len(all) == 0 {
-		return nil, fmt.Errorf("%s has no backup with a default name; correct the URL, or give that of an archive", s.at)
+		return nil, fmt.Errorf("%s has no backup with a default name; correct the URL, or give that of an archive", f.at)
 	}
 	slices.SortStableFunc(all, func(a, b Stored) int { return a.Made.Compare(b.Made) })
 	return all, nil
@@ -63,8 +63,8 @@ func (s *Shelf) List(ctx context.Context) (all []Stored, _ error) {
 
 // Newest returns the latest backup, and prefers those that have a master's state. It fails if they
 // come from several clusters: after the loss of all disks, the latest is that of an empty one.
-func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
-	all, err := s.List(ctx)
+func (f *Folder) Newest(ctx context.Context) (Stored, error) {
+	all, err := f.List(ctx)
 	if err != nil {
 		return Stored{}, err
 	}
@@ -78,7 +78,7 @@ func (s *Shelf) Newest(ctx context.Context) (Stored, error) {
 	if len(latest) > 1 {
 		return Stored{}, fmt.Errorf("%s has backups of %d clusters or nodes, and a later one may be empty; give the URL of one. "+
 			"The newest of each: %s",
-			s.at, len(latest), strings.Join(sorted.Strings(maps.Values(latest)), ", "))
+			f.at, len(latest), strings.Join(sorted.Strings(maps.Values(latest)), ", "))
 	}
 	return all[len(all)-1], nil
 }

@@ -54,15 +54,15 @@ type Catalogue struct {
 	lanes [parallelReads]chan struct{}
 
 	mu       sync.Mutex // the Store and the Keeper hold their own locks when they call the Catalogue
-	shelves  map[Topics]*shelf
+	caches   map[Topics]*topicCache
 	due      map[*slot]struct{} // the slots that Run has yet to read and announce
 	watchers []*func(agent.ID)
 	revision uint64 // of the newest Host
 	sweepAt  time.Time
 }
 
-// shelf holds one topic.
-type shelf struct {
+// topicCache holds the slots of one topic.
+type topicCache struct {
 	slots   map[agent.ID]*slot
 	askedAt time.Time
 }
@@ -102,7 +102,7 @@ func New(c Config) *Catalogue {
 	catalogue := &Catalogue{
 		c:        c,
 		wake:     make(chan struct{}, 1),
-		shelves:  map[Topics]*shelf{},
+		caches:   map[Topics]*topicCache{},
 		due:      map[*slot]struct{}{},
 		revision: rand.Uint64() >> 1, //nolint:gosec // it only has to differ from that of an earlier process
 	}
@@ -183,16 +183,16 @@ func (c *Catalogue) ask(id agent.ID, topic Topics, now time.Time) *slot {
 }
 
 func (c *Catalogue) keepLocked(topic Topics, now time.Time) {
-	if c.shelves[topic] == nil {
-		c.shelves[topic] = &shelf{slots: map[agent.ID]*slot{}}
+	if c.caches[topic] == nil {
+		c.caches[topic] = &topicCache{slots: map[agent.ID]*slot{}}
 		c.c.Databases.Observe(new(inventory.Observer(c.note)))
 	}
-	c.shelves[topic].askedAt = now
+	c.caches[topic].askedAt = now
 }
 
 // slotLocked returns an agent's slot of a topic that is kept. A new slot is due.
 func (c *Catalogue) slotLocked(id agent.ID, topic Topics) *slot {
-	slots := c.shelves[topic].slots
+	slots := c.caches[topic].slots
 	s := slots[id]
 	if s == nil {
 		s = &slot{id: id, topic: topic, changes: 1}

@@ -38,7 +38,7 @@ func (c *Catalogue) Watch(changed func(agent.ID)) (stop func()) {
 	defer c.mu.Unlock()
 	c.watchers = append(c.watchers, &changed)
 	c.keepLocked(Software, time.Now())
-	for _, s := range c.shelves[Software].slots {
+	for _, s := range c.caches[Software].slots {
 		c.queueLocked(s)
 	}
 	c.sweepAt = time.Time{}
@@ -74,7 +74,7 @@ func (c *Catalogue) note(id agent.ID, parts agenttable.Parts, effect inventory.E
 func (c *Catalogue) noteTopic(id agent.ID, topic Topics, effect inventory.Effect) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.shelves[topic] == nil {
+	if c.caches[topic] == nil {
 		return
 	}
 	s := c.slotLocked(id, topic)
@@ -96,7 +96,7 @@ func (c *Catalogue) noteTopic(id agent.ID, topic Topics, effect inventory.Effect
 func (c *Catalogue) dropLocked(s *slot) {
 	s.changes++ // a question may still hold the slot
 	delete(c.due, s)
-	if kept := c.shelves[s.topic]; kept != nil && kept.slots[s.id] == s {
+	if kept := c.caches[s.topic]; kept != nil && kept.slots[s.id] == s {
 		delete(kept.slots, s.id)
 	}
 }
@@ -129,7 +129,7 @@ func (c *Catalogue) nextChore() <-chan time.Time {
 	switch {
 	case len(c.due) > 0:
 		return lifecycle.Tick(tick)
-	case len(c.shelves) > 0:
+	case len(c.caches) > 0:
 		return lifecycle.Tick(minSweepPause)
 	}
 	return nil
@@ -234,15 +234,15 @@ func (c *Catalogue) beginSweep(now time.Time) bool {
 func (c *Catalogue) keptSlots(now time.Time) (slots []*slot) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for topic, kept := range c.shelves {
+	for topic, kept := range c.caches {
 		isWatched := topic == Software && len(c.watchers) > 0
 		if isWatched || now.Sub(kept.askedAt) < KeepTime {
 			slots = slices.AppendSeq(slots, maps.Values(kept.slots))
 			continue
 		}
-		delete(c.shelves, topic)
+		delete(c.caches, topic)
 	}
-	if len(c.shelves) == 0 {
+	if len(c.caches) == 0 {
 		c.c.Databases.Observe(nil)
 	}
 	return slots

@@ -106,8 +106,8 @@ func TestServer_PartialRequestIsAnswered(t *testing.T) {
 }
 
 func TestServer_Garbage(t *testing.T) {
-	var book check.Log
-	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
+	var logged check.Log
+	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&logged, slog.LevelInfo, false)) })
 	const times = 200
 	for i := range times {
 		garbage := make([]byte, 300)
@@ -126,24 +126,24 @@ func TestServer_Garbage(t *testing.T) {
 	if s := p.Stats(); s.NoTLS != times || s.Keys != 1 {
 		t.Errorf("%+v", s)
 	}
-	if n := strings.Count(book.String(), "TLS handshake failed"); n != 1 {
+	if n := strings.Count(logged.String(), "TLS handshake failed"); n != 1 {
 		t.Errorf("%d lines about garbage", n)
 	}
 }
 
 // A flood of refused requests causes only a limited number of log lines.
 func TestServer_FloodOfRefusals(t *testing.T) {
-	var book check.Log
-	r := newReporter(slog.New(logging.NewHandler(&book, slog.LevelInfo, false)), nil)
+	var logged check.Log
+	r := newReporter(slog.New(logging.NewHandler(&logged, slog.LevelInfo, false)), nil)
 	for i := range 10_000 {
 		r.requested(netAddr, fmt.Sprintf("agent-%d", i))
 		r.refused(netAddr, "", enrolment.InvalidName(strings.Repeat("x", 1000)))
 	}
-	if n := strings.Count(book.String(), "\n"); n < linesAtOnce || n > 4*linesAtOnce {
+	if n := strings.Count(logged.String(), "\n"); n < linesAtOnce || n > 4*linesAtOnce {
 		t.Errorf("%d lines", n)
 	}
-	if len(book.String()) > 4*linesAtOnce*600 {
-		t.Errorf("%d bytes", len(book.String()))
+	if len(logged.String()) > 4*linesAtOnce*600 {
+		t.Errorf("%d bytes", len(logged.String()))
 	}
 }
 
@@ -316,8 +316,8 @@ func TestServer_GraceEnds(t *testing.T) {
 }
 
 func TestServer_RegistrarThatPanics(t *testing.T) {
-	var book check.Log
-	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false)) })
+	var logged check.Log
+	p := open(t, func(c *Config) { c.Log = slog.New(logging.NewHandler(&logged, slog.LevelInfo, false)) })
 	p.registrar.setDecide(func(context.Context, enrolment.Request) error { panic("a mistake") })
 	c := p.dialTLS(t)
 	io.WriteString(c, "OSSEC A:'web-01'\n")
@@ -326,8 +326,8 @@ func TestServer_RegistrarThatPanics(t *testing.T) {
 	if got := p.ask(t, "OSSEC A:'web-01'\n"); got[0] != accepted("web-01", "any") {
 		t.Errorf("%q", got)
 	}
-	if !strings.Contains(book.String(), "an enrolment connection. err=\"a mistake\" stack=") {
-		t.Error(book.String())
+	if !strings.Contains(logged.String(), "an enrolment connection. err=\"a mistake\" stack=") {
+		t.Error(logged.String())
 	}
 }
 

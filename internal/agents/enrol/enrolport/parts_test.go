@@ -117,14 +117,14 @@ func TestPassword_DirectoryInItsPlace(t *testing.T) {
 
 func TestPassword_IsMadeOnce(t *testing.T) {
 	root := passwordRoot(t)
-	var book check.Log
-	log := slog.New(slog.NewTextHandler(&book, nil))
+	var logged check.Log
+	log := slog.New(slog.NewTextHandler(&logged, nil))
 	first, err := Password(root, log)
 	if err != nil || len(first.Reveal()) != 32 {
 		t.Fatal(first.Reveal(), err)
 	}
-	if !strings.Contains(book.String(), layout.EnrolPassword) || strings.Contains(book.String(), first.Reveal()) {
-		t.Error(book.String())
+	if !strings.Contains(logged.String(), layout.EnrolPassword) || strings.Contains(logged.String(), first.Reveal()) {
+		t.Error(logged.String())
 	}
 	info, err := root.Stat(layout.EnrolPassword)
 	if err != nil || info.Mode().Perm() != 0o640 {

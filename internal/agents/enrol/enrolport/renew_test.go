@@ -26,8 +26,8 @@ func (p *testServer) reload() {
 }
 
 func TestServer_CertificateIsRenewed(t *testing.T) {
-	var book check.Log
-	p := open(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&book, nil)) })
+	var logged check.Log
+	p := open(t, func(c *Config) { c.Log = slog.New(slog.NewTextHandler(&logged, nil)) })
 	cert, key := filepath.Join(p.home, layout.EnrolCertificate), filepath.Join(p.home, layout.EnrolPrivateKey)
 	before := p.Stats().Certificate
 	enrols := func(want string) {
@@ -63,8 +63,8 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		}
 		if name == layout.EnrolCertificate {
 			p.reloadChanged()
-			if !strings.Contains(book.String(), "The new certificate of the enrolment port cannot be used; the previous one stays in use.") {
-				t.Error(book.String())
+			if !strings.Contains(logged.String(), "The new certificate of the enrolment port cannot be used; the previous one stays in use.") {
+				t.Error(logged.String())
 			}
 		}
 	}
@@ -86,15 +86,15 @@ func TestServer_CertificateIsRenewed(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.reload()
-	if !strings.Contains(book.String(), "The certificate of the enrolment port can be used again.") {
-		t.Error(book.String())
+	if !strings.Contains(logged.String(), "The certificate of the enrolment port can be used again.") {
+		t.Error(logged.String())
 	}
 }
 
 func TestServer_PasswordIsRenewed(t *testing.T) {
-	var book check.Log
+	var logged check.Log
 	p := open(t, func(c *Config) {
-		c.Log = slog.New(slog.NewTextHandler(&book, nil))
+		c.Log = slog.New(slog.NewTextHandler(&logged, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
 	})
 	gets := func(password string) bool {
@@ -121,7 +121,7 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 			t.Errorf("after %q: the password is not %q", step.text, step.good)
 		}
 	}
-	if log := book.String(); !strings.Contains(log, "The new password of the enrolment port cannot be used") || strings.Contains(log, "second") || strings.Contains(log, "third") {
+	if log := logged.String(); !strings.Contains(log, "The new password of the enrolment port cannot be used") || strings.Contains(log, "second") || strings.Contains(log, "third") {
 		t.Error(log)
 	}
 }
@@ -129,9 +129,9 @@ func TestServer_PasswordIsRenewed(t *testing.T) {
 // A FIFO in place of the key or password file doesn't block the reload; it is logged as
 // an error.
 func TestServer_PipeInPlaceOfAFile(t *testing.T) {
-	var book check.Log
+	var logged check.Log
 	p := open(t, func(c *Config) {
-		c.Log = slog.New(slog.NewTextHandler(&book, nil))
+		c.Log = slog.New(slog.NewTextHandler(&logged, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
 	})
 	if err := os.Remove(filepath.Join(p.home, layout.EnrolPrivateKey)); err != nil {
@@ -162,8 +162,8 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 		return
 	}
 	for _, name := range []string{layout.EnrolPrivateKey, layout.EnrolPassword} {
-		if want := name + " is not a regular file"; !strings.Contains(book.String(), want) {
-			t.Errorf("the log lacks %q: %s", want, book.String())
+		if want := name + " is not a regular file"; !strings.Contains(logged.String(), want) {
+			t.Errorf("the log lacks %q: %s", want, logged.String())
 		}
 	}
 }
@@ -171,9 +171,9 @@ func TestServer_PipeInPlaceOfAFile(t *testing.T) {
 // When the password file disappears, the old password stays in use and no reload is
 // logged. A message is logged when the file is back.
 func TestServer_PasswordIsGone(t *testing.T) {
-	var book check.Log
+	var logged check.Log
 	p := open(t, func(c *Config) {
-		c.Log = slog.New(slog.NewTextHandler(&book, nil))
+		c.Log = slog.New(slog.NewTextHandler(&logged, nil))
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("first")
 	})
 	file := filepath.Join(p.home, layout.EnrolPassword)
@@ -191,10 +191,10 @@ func TestServer_PasswordIsGone(t *testing.T) {
 		t.Helper()
 		var got []string
 		for _, text := range []string{read, gone, back} {
-			got = append(got, strconv.Itoa(strings.Count(book.String(), text)))
+			got = append(got, strconv.Itoa(strings.Count(logged.String(), text)))
 		}
 		if strings.Join(got, " ") != want || p.credentials.Load().password.Reveal() != "second" {
-			t.Errorf("reloaded, missing, restored: %v, want %s: %s", got, want, book.String())
+			t.Errorf("reloaded, missing, restored: %v, want %s: %s", got, want, logged.String())
 		}
 	}
 	counts("1 1 0")

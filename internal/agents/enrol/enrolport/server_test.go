@@ -255,9 +255,9 @@ func TestListen_Refusals(t *testing.T) {
 }
 
 func TestServer_Log(t *testing.T) {
-	var book check.Log
+	var logged check.Log
 	p := open(t, func(c *Config) {
-		c.Log = slog.New(logging.NewHandler(&book, slog.LevelInfo, false))
+		c.Log = slog.New(logging.NewHandler(&logged, slog.LevelInfo, false))
 		c.Ciphers = "HIGH:NONSENSE"
 		c.Line.WantPassword, c.Line.Password = true, agent.NewSecret("hunter22")
 	})
@@ -265,7 +265,7 @@ func TestServer_Log(t *testing.T) {
 	p.ask(t, "OSSEC PASS: hunter23 OSSEC A:'web-01'\n")
 	p.ask(t, "OSSEC PASS: hunter22 OSSEC A:'a\x1b[31m'\n")
 	p.stop()
-	text := book.String()
+	text := logged.String()
 	for _, want := range []string{
 		"INFO: [Cluster] [Enrolment] Accepting connections on port ", "Using password specified on file: etc/authd.pass",
 		"Received request for a new agent (web-01) from: 127.0.0.1",

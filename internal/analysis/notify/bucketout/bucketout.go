@@ -47,7 +47,7 @@ func (s Settings) IsOn() bool { return s.Store.URL != "" }
 // OpenStore opens the bucket. If the node has uploaded to it before, an empty directory counts as unmounted.
 func (s Settings) OpenStore() (objectstore.Store, error) {
 	store, err := objectstore.Open(s.Store)
-	if err == nil && ShelfOf(s, false).hasUploaded() {
+	if err == nil && CatalogueOf(s, false).hasUploaded() {
 		objectstore.ExpectFiles(store)
 	}
 	return store, err

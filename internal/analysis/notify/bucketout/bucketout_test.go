@@ -180,7 +180,7 @@ func TestUploader_CompressedFiles(t *testing.T) {
 	check.Must(t, s.Close(t.Context(), forward.Finished))
 	other := s.o.Settings
 	other.Store.URL += "/other"
-	if !ShelfOf(other, false).Needs(today) {
+	if !CatalogueOf(other, false).Needs(today) {
 		t.Error("another bucket doesn't need the file")
 	}
 }

@@ -45,5 +45,5 @@ func (u *Uploader) recordEndpoint() error {
 
 // Inspect implements forward.Mirror. Commands call it, so it goes by the recorded endpoint.
 func (u *Uploader) Inspect() (forward.Waiting, error) {
-	return ShelfOf(u.o.Settings, u.folder.Archives).Inspect()
+	return CatalogueOf(u.o.Settings, u.folder.Archives).Inspect()
 }

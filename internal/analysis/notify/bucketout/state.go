@@ -92,17 +92,19 @@ func (s *state) hasPlanned(f *alertindex.File, size int64) bool {
 	return s.Packed == f.Stored || s.Packed == 0 && s.Planned > 0 && uint32(s.Planned) == uint32(size)
 }
 
-// Shelf reads a node's day files and their states. The node needn't be running.
-type Shelf struct {
+// Catalogue reads a node's day files and their states. The node needn't be running.
+type Catalogue struct {
 	folder alertbucket.Folder
 	dir    alertindex.Dir
 	states string // the directory in the home; another bucket has another one
 }
 
-// ShelfOf returns the Shelf of a home's alerts or archives.
-func ShelfOf(s Settings, archives bool) Shelf { return shelfAt(s, archives, recordedEndpoint(s.Dir)) }
+// CatalogueOf returns the Catalogue of a home's alerts or archives.
+func CatalogueOf(s Settings, archives bool) Catalogue {
+	return catalogueAt(s, archives, recordedEndpoint(s.Dir))
+}
 
-func shelfAt(s Settings, archives bool, defaultEndpoint string) Shelf {
+func catalogueAt(s Settings, archives bool, defaultEndpoint string) Catalogue {
 	if s.usesEnvironment() {
 		s.Store.Endpoint = defaultEndpoint
 	}
@@ -110,7 +112,7 @@ func shelfAt(s Settings, archives bool, defaultEndpoint string) Shelf {
 	bucketURL := strings.TrimRight(s.Store.URL, "/")
 	endpointURL := strings.TrimRight(s.Store.Endpoint, "/")
 	target := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", bucketURL, endpointURL, s.Node))
-	return Shelf{
+	return Catalogue{
 		folder: folder,
 		dir:    alertindex.Dir{Home: s.Dir, Archives: archives},
 		states: fmt.Sprintf("%s/%s-%x", layout.BucketStates, folder.Kind(), target[:8]),
@@ -119,13 +121,13 @@ func shelfAt(s Settings, archives bool, defaultEndpoint string) Shelf {
 
 const stateForm = "%d-%016x.json"
 
-func (s Shelf) stateFile(day int, key uint64) statefile.File[state] {
-	return statefile.File[state]{Name: s.states + "/" + fmt.Sprintf(stateForm, day, key), Mode: 0o640, Version: stateVersion}
+func (c Catalogue) stateFile(day int, key uint64) statefile.File[state] {
+	return statefile.File[state]{Name: c.states + "/" + fmt.Sprintf(stateForm, day, key), Mode: 0o640, Version: stateVersion}
 }
 
 // load returns the state of a file. If that is missing or damaged, nothing counts as uploaded.
-func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
-	saved, err := statefile.LoadFrom(s.dir.Home, s.stateFile(id.Day, key))
+func (c Catalogue) load(id dayfile.ID, key uint64) (state, error) {
+	saved, err := statefile.LoadFrom(c.dir.Home, c.stateFile(id.Day, key))
 	isUsable := err == nil && saved.isValid() && saved.Key == key && saved.File.Day == id.Day
 	if isUsable || statefile.MustKeep(err) {
 		return saved, err
@@ -134,23 +136,23 @@ func (s Shelf) load(id dayfile.ID, key uint64) (state, error) {
 }
 
 // listStates returns the state files, sorted by name.
-func (s Shelf) listStates() []fs.DirEntry {
-	entries, _ := os.ReadDir(filepath.Join(s.dir.Home, s.states)) // without the directory, nothing is uploaded
+func (c Catalogue) listStates() []fs.DirEntry {
+	entries, _ := os.ReadDir(filepath.Join(c.dir.Home, c.states)) // without the directory, nothing is uploaded
 	return entries
 }
 
 // hasUploaded reports whether the node has added an object. It plans a file only after its first mark.
-func (s Shelf) hasUploaded() bool {
-	entries := s.listStates()
+func (c Catalogue) hasUploaded() bool {
+	entries := c.listStates()
 	return slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
-		stateFile := statefile.File[state]{Name: s.states + "/" + entry.Name(), Version: stateVersion}
-		saved, err := statefile.LoadFrom(s.dir.Home, stateFile)
+		stateFile := statefile.File[state]{Name: c.states + "/" + entry.Name(), Version: stateVersion}
+		saved, err := statefile.LoadFrom(c.dir.Home, stateFile)
 		return err == nil && saved.Previous != nil
 	})
 }
 
 // keyOf returns the key of a file, or alertindex.ErrNoRecord if it is empty.
-func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
+func (c Catalogue) keyOf(f *alertindex.File) (uint64, error) {
 	first, err := f.First()
 	if errors.Is(err, alertindex.ErrNoRecord) && hasText(f) || isDamage(f, err) { // its beginning is damaged
 		return uint64(f.ID.Number) + 1, nil
@@ -158,8 +160,8 @@ func (s Shelf) keyOf(f *alertindex.File) (uint64, error) {
 	if err != nil {
 		return 0, err
 	}
-	saved, err := s.load(f.ID, first.Sum)
-	if err != nil || saved.File == f.ID || !s.beginsWith(saved.File, first) {
+	saved, err := c.load(f.ID, first.Sum)
+	if err != nil || saved.File == f.ID || !c.beginsWith(saved.File, first) {
 		return first.Sum, err
 	}
 	return first.Sum + uint64(f.ID.Number) + 1, nil // two files begin alike
@@ -176,8 +178,8 @@ func hasText(f *alertindex.File) bool {
 	return size >= blockgzip.BlockSize
 }
 
-func (s Shelf) beginsWith(id dayfile.ID, record alertindex.Landmark) bool {
-	f, err := s.dir.Open(id)
+func (c Catalogue) beginsWith(id dayfile.ID, record alertindex.Landmark) bool {
+	f, err := c.dir.Open(id)
 	if err != nil {
 		return false
 	}
@@ -190,8 +192,8 @@ func (s Shelf) beginsWith(id dayfile.ID, record alertindex.Landmark) bool {
 var afterAll = dayfile.ID{Day: math.MaxInt32}
 
 // linkBefore returns a link to the last file that the node has had before the one with an ID and a key.
-func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
-	entries := s.listStates()
+func (c Catalogue) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
+	entries := c.listStates()
 	end := sort.Search(len(entries), func(i int) bool { return id != afterAll && entries[i].Name() > fmt.Sprint(id.Day+1) })
 	for _, entry := range slices.Backward(entries[:end]) {
 		var other state
@@ -201,14 +203,14 @@ func (s Shelf) linkBefore(id dayfile.ID, key uint64) (link alertbucket.Link) {
 		if other.File.Day < int(link.Day) {
 			break
 		}
-		other, err := s.load(other.File, other.Key)
+		other, err := c.load(other.File, other.Key)
 		if err == nil && other.File.Compare(id) <= 0 && other.File.Compare(link.File()) > 0 {
 			link = alertbucket.LinkTo(other.File)
-			link.Token = alertbucket.Token(s.folder.Node, other.Key)
+			link.Token = alertbucket.Token(c.folder.Node, other.Key)
 			link.Size = other.Size
 		}
 	}
-	if pruned := s.dir.Pruned(); pruned.Precedes(id) && pruned.File.Compare(link.File()) > 0 {
+	if pruned := c.dir.Pruned(); pruned.Precedes(id) && pruned.File.Compare(link.File()) > 0 {
 		return alertbucket.LinkTo(pruned.File)
 	}
 	return link

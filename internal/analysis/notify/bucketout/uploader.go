@@ -39,7 +39,7 @@ const (
 // Uploader uploads the alerts or the archives of a node. It implements forward.Mirror, which says
 // which methods may run at once.
 type Uploader struct {
-	Shelf
+	Catalogue
 	o      Options
 	store  objectstore.Store
 	report forward.Reporter
@@ -68,16 +68,16 @@ func New(o Options, archives bool) *Uploader {
 	if o.Backlog == nil {
 		o.Backlog = func() time.Duration { return 0 }
 	}
-	shelf := ShelfOf(o.Settings, archives)
+	catalogue := CatalogueOf(o.Settings, archives)
 	if o.Home != nil { // this process uploads, so its own environment counts
-		shelf = shelfAt(o.Settings, archives, endpointOfEnvironment())
+		catalogue = catalogueAt(o.Settings, archives, endpointOfEnvironment())
 	}
 	return &Uploader{
-		Shelf:  shelf,
-		o:      o,
-		wake:   make(chan struct{}, 1),
-		files:  map[dayfile.ID]*file{},
-		drafts: map[alertbucket.Batch]*alertbucket.Draft{},
+		Catalogue: catalogue,
+		o:         o,
+		wake:      make(chan struct{}, 1),
+		files:     map[dayfile.ID]*file{},
+		drafts:    map[alertbucket.Batch]*alertbucket.Draft{},
 	}
 }
 

@@ -356,7 +356,7 @@ func (s *Store) heldOf(listing *alertindex.Listing, archives bool, p *problems) 
 		if b == nil {
 			return nil
 		}
-		held, err := bucketout.ShelfOf(b.settings, archives).Held(listing)
+		held, err := bucketout.CatalogueOf(b.settings, archives).Held(listing)
 		if err != nil {
 			p.report("Search again: %v.", err)
 		}

@@ -24,13 +24,13 @@ type storedFile struct {
 }
 
 // read returns alertindex.ErrNoRecord for an empty file.
-func (s Shelf) read(id dayfile.ID) (*storedFile, error) {
-	f, err := s.dir.Open(id)
+func (c Catalogue) read(id dayfile.ID) (*storedFile, error) {
+	f, err := c.dir.Open(id)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	key, err := s.keyOf(f)
+	key, err := c.keyOf(f)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (s Shelf) read(id dayfile.ID) (*storedFile, error) {
 		return nil, err
 	}
 	found := &storedFile{changed: f.Changed, isCompressed: f.Compressed, isLinked: f.IsLinked, isSizeKnown: true}
-	if found.state, err = s.load(id, key); err != nil {
+	if found.state, err = c.load(id, key); err != nil {
 		return nil, err
 	}
 	switch {
@@ -59,8 +59,8 @@ func isEmpty(err error) bool {
 }
 
 // Needs implements forward.Mirror. An unreadable file counts as not uploaded.
-func (s Shelf) Needs(id dayfile.ID) bool {
-	f, err := s.read(id)
+func (c Catalogue) Needs(id dayfile.ID) bool {
+	f, err := c.read(id)
 	if err != nil {
 		return !isEmpty(err)
 	}
@@ -68,14 +68,14 @@ func (s Shelf) Needs(id dayfile.ID) bool {
 }
 
 // Inspect returns what isn't uploaded.
-func (s Shelf) Inspect() (w forward.Waiting, _ error) {
-	listing, failure := s.dir.List()
+func (c Catalogue) Inspect() (w forward.Waiting, _ error) {
+	listing, failure := c.dir.List()
 	for _, id := range listing.Files {
-		f, err := s.read(id)
+		f, err := c.read(id)
 		if err != nil && !isEmpty(err) {
 			failure = err
 		} else if err == nil && f.waiting() > 0 {
-			since := cmp.Or(s.oldestUnsent(id, &f.state), f.changed)
+			since := cmp.Or(c.oldestUnsent(id, &f.state), f.changed)
 			w.Add(since, f.waiting())
 		}
 	}
@@ -83,8 +83,8 @@ func (s Shelf) Inspect() (w forward.Waiting, _ error) {
 }
 
 // oldestUnsent returns the time of a file's first record that isn't uploaded, or zero if it can't be read.
-func (s Shelf) oldestUnsent(id dayfile.ID, saved *state) time.Time {
-	source, err := s.dir.Open(id)
+func (c Catalogue) oldestUnsent(id dayfile.ID, saved *state) time.Time {
+	source, err := c.dir.Open(id)
 	if err != nil {
 		return time.Time{}
 	}
@@ -111,11 +111,11 @@ var (
 
 // isCut reports whether a plain file lacks planned records, and the uploader has yet to notice that. It
 // opens the file again, because the state may be newer than the size that read has seen.
-func (s Shelf) isCut(id dayfile.ID, f *storedFile) bool {
+func (c Catalogue) isCut(id dayfile.ID, f *storedFile) bool {
 	if f.isCompressed || len(f.Landmarks) == 0 {
 		return false
 	}
-	source, err := s.dir.Open(id)
+	source, err := c.dir.Open(id)
 	if err != nil {
 		return false
 	}
@@ -129,8 +129,8 @@ func (s Shelf) isCut(id dayfile.ID, f *storedFile) bool {
 const maxLastRecords = 32
 
 // unsent describes the records of a file that wait for their upload. It returns nil if it can't read them.
-func (s Shelf) unsent(id dayfile.ID, f *storedFile, wantsLast bool) *alertbucket.Unsent {
-	source, err := s.dir.Open(id)
+func (c Catalogue) unsent(id dayfile.ID, f *storedFile, wantsLast bool) *alertbucket.Unsent {
+	source, err := c.dir.Open(id)
 	if err != nil {
 		return nil
 	}
@@ -145,12 +145,12 @@ func (s Shelf) unsent(id dayfile.ID, f *storedFile, wantsLast bool) *alertbucket
 	if err != nil {
 		return nil
 	}
-	u.First.Sum = alertbucket.Token(s.folder.Node, u.First.Sum)
+	u.First.Sum = alertbucket.Token(c.folder.Node, u.First.Sum)
 	if !wantsLast {
 		return &u
 	}
 	if u.Last, err = source.LastBefore(to); err == nil {
-		u.Last.Sum = alertbucket.Token(s.folder.Node, u.Last.Sum)
+		u.Last.Sum = alertbucket.Token(c.folder.Node, u.Last.Sum)
 	}
 	return &u
 }
@@ -171,13 +171,13 @@ func (s *state) unsentRange() (from, to int64) {
 }
 
 // Held describes the listed files. After an error the result is usable, but not exact.
-func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure error) {
-	held.Disk = DiskOf(s.dir.Home)
+func (c Catalogue) Held(listing *alertindex.Listing) (held alertbucket.Held, failure error) {
+	held.Disk = DiskOf(c.dir.Home)
 	tokens := map[uint64]bool{}
-	links := []alertbucket.Link{s.linkBefore(afterAll, 0)}
+	links := []alertbucket.Link{c.linkBefore(afterAll, 0)}
 	waitingFiles := 0
 	for i, id := range listing.Files {
-		f, err := s.read(id)
+		f, err := c.read(id)
 		isNewest := i == len(listing.Files)-1
 		if errors.Is(err, fs.ErrNotExist) && !isNewest {
 			failure = errVanished
@@ -185,48 +185,48 @@ func (s Shelf) Held(listing *alertindex.Listing) (held alertbucket.Held, failure
 		if err != nil { // the search reports an unreadable file
 			continue
 		}
-		if s.isCut(id, f) {
+		if c.isCut(id, f) {
 			failure = errCut
 		}
 		var unsent *alertbucket.Unsent
 		if f.waiting() > 0 {
 			waitingFiles++
-			unsent = s.unsent(id, f, waitingFiles <= maxLastRecords)
+			unsent = c.unsent(id, f, waitingFiles <= maxLastRecords)
 		}
 		mayGrow := f.isLinked || isNewest && !f.isCompressed
 		if !f.isSizeKnown || mayGrow {
 			f.Size = alertbucket.Unlimited
 		}
-		token := alertbucket.Token(s.folder.Node, f.Key)
+		token := alertbucket.Token(c.folder.Node, f.Key)
 		tokens[token] = true
 		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs, Unsent: unsent})
 		if f.Previous != nil {
 			links = append(links, *f.Previous)
 		}
 	}
-	links = append(links, s.linksToDeleted(listing)...)
+	links = append(links, c.linksToDeleted(listing)...)
 	held.Links = slices.DeleteFunc(links, func(l alertbucket.Link) bool { return l.Day == 0 || tokens[l.Token] })
 	return held, failure
 }
 
 // linksToDeleted returns links to the days that are gone from a listing.
-func (s Shelf) linksToDeleted(listing *alertindex.Listing) (links []alertbucket.Link) {
+func (c Catalogue) linksToDeleted(listing *alertindex.Listing) (links []alertbucket.Link) {
 	for _, date := range listing.Deleted(time.Time{}, time.Time{}) {
 		links = append(links, alertbucket.LinkTo(dayfile.ID{Day: dayfile.DayOf(date)}))
 	}
-	for _, b := range listing.Breaks(s.dir.Pruned().File.Day) {
-		links = append(links, s.linkInto(b))
+	for _, b := range listing.Breaks(c.dir.Pruned().File.Day) {
+		links = append(links, c.linkInto(b))
 	}
 	if len(listing.Files) > 0 && listing.IsPruned() {
-		links = append(links, s.linkInto(alertindex.Break{Before: listing.Files[0]}))
+		links = append(links, c.linkInto(alertindex.Break{Before: listing.Files[0]}))
 	}
 	return links
 }
 
 // linkInto returns a link to the last of some deleted days.
-func (s Shelf) linkInto(b alertindex.Break) alertbucket.Link {
+func (c Catalogue) linkInto(b alertindex.Break) alertbucket.Link {
 	last := dayfile.DayOf(b.Before.Date().AddDate(0, 0, -1))
-	if link := s.linkBefore(dayfile.ID{Day: last, Number: math.MaxInt32}, 0); int(link.Day) > b.After.Day {
+	if link := c.linkBefore(dayfile.ID{Day: last, Number: math.MaxInt32}, 0); int(link.Day) > b.After.Day {
 		return link
 	}
 	return alertbucket.LinkTo(dayfile.ID{Day: last})
