@@ -48,8 +48,8 @@ func (s *roleRunner) dropBook(table ledger.Table, lease ledger.Lease) *drops.Boo
 	return &drops.Book{Home: s.home, Table: table, Lease: lease, Announce: announce, Log: s.taskLog("Agents")}
 }
 
-func (s *roleRunner) masterDrops(lease ledger.Lease) *drops.Master {
-	return &drops.Master{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(ledger.Drops, lease)}
+func (s *roleRunner) masterDrops(r *role, lease ledger.Lease) *drops.Master {
+	return &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(ledger.Drops, lease)}
 }
 
 func (s *roleRunner) workerDrops() *drops.Worker {

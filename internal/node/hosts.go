@@ -62,7 +62,7 @@ func (db *database) ownHosts() hostcopy.Source {
 // masterHosts sets r.hosts, and returns the master's end of the exchange of hosts' facts.
 func (s *roleRunner) masterHosts(r *role) member.Exchange {
 	end := hostcopy.NewMaster(hostcopy.MasterConfig{
-		Name:     s.cfg.Cluster.NodeName,
+		Cluster:  r.master.cluster,
 		Own:      s.db.ownHosts(),
 		Scanning: &s.scanning,
 		Pacer:    &s.pacer,

@@ -22,6 +22,7 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/keysync"
@@ -43,10 +44,12 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/node/roster"
 )
 
 // masterRole holds the parts that only a master has. workerRole holds their counterparts.
 type masterRole struct {
+	cluster   *fanout.Cluster // the expected nodes
 	spool     *bundle.Spool
 	files     *filesync.Master
 	keySync   *keysync.Master // nil if cluster.json leaves out client.keys
@@ -84,7 +87,7 @@ type masterRole struct {
 
 // buildMaster sets up r as the master role.
 func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
-	r.master = &masterRole{lease: spec.lease, listener: spec.workers}
+	r.master = &masterRole{cluster: &fanout.Cluster{Self: s.cfg.Cluster.NodeName}, lease: spec.lease, listener: spec.workers}
 	if err := s.masterVersion(ctx, spec.lease); err != nil {
 		return err
 	}
@@ -102,18 +105,17 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 		return err
 	}
 	s.masterHistory(r, spec.lease)
-	r.master.drops = s.masterDrops(spec.lease)
+	r.master.drops = s.masterDrops(r, spec.lease)
 	r.master.sources = s.masterSources(r, spec.lease)
 	s.masterHoldings(ctx, r, spec.lease)
 	s.masterInbox(r, spec.lease)
 	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
 		return err
 	}
-	expected := func() []string { return s.expectedNodes(r.master) }
-	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), s.cfg.Cluster.NodeName, expected)
+	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), r.master.cluster)
 
 	agents := s.masterAgents(r)
-	agents = append(agents, s.db.stays.masterEnd(s.base, r)...)
+	agents = append(agents, s.db.stays.masterEnd(r)...)
 	agents = append(agents, s.masterHosts(r))
 	if r.master.keySync != nil {
 		agents = append(agents, r.master.keySync)
@@ -367,8 +369,8 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 		Keys: m.sharedKey.Keys, RefusesKey: s.key.Refuses,
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: s.log, Metrics: s.metrics, Descriptors: s.budget,
-	}, exchanges...)
-	s.files.roster.ExpectWorkers(ctx, m.member, s.election.members(), m.registered(lease))
+	}, append([]member.Exchange{m.cluster}, exchanges...)...)
+	m.cluster.Expected = s.files.roster.Expect(ctx, m.member, roster.Sources{Members: s.election.members, Registered: m.registered(lease)})
 	if m.listener == nil {
 		if m.listener, err = member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port))); err != nil {
 			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/reference/log-lines.md)

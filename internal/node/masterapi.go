@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/web/workerguard"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
@@ -51,16 +52,16 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 		Tree: s.files.tree, Items: cfg.Items,
 	})
 	m.balance = balance.NewMaster(balance.MasterConfig{
-		Name: cfg.Cluster.NodeName, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
+		Cluster: m.cluster, Node: s.agentPort, HasHAProxy: cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
 		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
 	})
-	m.pruning = &alertprune.Master{Own: s.pruner(), Expected: func() []string { return s.expectedNodes(m) }}
+	m.pruning = &alertprune.Master{Own: s.pruner(), Cluster: m.cluster}
 	m.reasons = s.masterWhy(r)
 	r.survey = s.functions.surveyOf(r, &clusterview.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.reasons.All}, nil)
 
 	alerts := alertapi.Functions{
 		Store:  s.functions.alerts,
-		Nodes:  func() []alertapi.Node { return s.alertNodes(m) },
+		Nodes:  func() []alertapi.Node { return alertNodes(m.cluster) },
 		Losses: m.holdings.Losses,
 		Saved:  m.holdings.Saved,
 	}
@@ -120,7 +121,7 @@ func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
 // masterRestarts builds the master's handlers for `ctl nodes` and `restart`.
 func (s *roleRunner) masterRestarts(r *role) *noderestart.Master {
 	return noderestart.NewMaster(noderestart.MasterConfig{
-		Name: s.cfg.Cluster.NodeName, Node: s.restarts, Replica: s.election.controller.Replica,
+		Cluster: r.master.cluster, Node: s.restarts, Replica: s.election.controller.Replica,
 		Settings: r.master.settings,
 	})
 }
@@ -169,7 +170,7 @@ func (s *roleRunner) masterDaemons(r *role) *sendsync.Master {
 func (s *roleRunner) masterWhy(r *role) *health.Master {
 	m := r.master
 	return health.NewMaster(health.MasterConfig{
-		Name:       s.cfg.Cluster.NodeName,
+		Cluster:    m.cluster,
 		Snapshot:   m.nodes.Snapshot,
 		LeftOut:    m.files.LeftOut,
 		Health:     r.health,
@@ -263,35 +264,12 @@ func nodeNames(master string, workers []member.Member) []string {
 	return list
 }
 
-// alertNodes returns the nodes that a search for alerts must cover. It includes master-eligible
-// nodes that have never been this master's workers, such as the previous master.
-// Otherwise a search would leave out their alerts without saying so.
-func (s *roleRunner) alertNodes(m *masterRole) []alertapi.Node {
-	return listAlertNodes(s.cfg.Cluster.NodeName, m.members(), s.expectedNodes(m))
-}
-
-// expectedNodes returns the absent workers, and all master-eligible nodes.
-func (s *roleRunner) expectedNodes(m *masterRole) (expected []string) {
-	for _, d := range m.absent() {
-		expected = append(expected, d.Name)
-	}
-	if e := s.election.view(); e != nil {
-		expected = append(expected, e.Eligible...)
-	}
-	return expected
-}
-
-// listAlertNodes returns the master, its connected workers, and the expected nodes that
-// aren't connected.
-func listAlertNodes(master string, workers []member.Member, expected []string) []alertapi.Node {
-	nodes := []alertapi.Node{{Name: master, Connected: true, Testudo: true}}
-	for _, w := range workers {
-		nodes = append(nodes, alertapi.Node{Name: w.Name, Connected: true, Testudo: w.Testudo})
-	}
-	for _, name := range expected {
-		if !slices.ContainsFunc(nodes, func(n alertapi.Node) bool { return n.Name == name }) {
-			nodes = append(nodes, alertapi.Node{Name: name})
-		}
+// alertNodes returns the nodes that a search for alerts must cover.
+func alertNodes(c *fanout.Cluster) []alertapi.Node {
+	nodes := []alertapi.Node{{Name: c.Self, Connected: true, Testudo: true}}
+	for _, name := range c.Names()[1:] {
+		s := c.Session(name)
+		nodes = append(nodes, alertapi.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
 	}
 	return nodes
 }

@@ -105,7 +105,7 @@ func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.L
 	s.functions.bucket.Recheck()
 	m.holdings = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
 		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Lease: lease,
-		Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
+		Cluster: m.cluster, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
 }
 

@@ -18,10 +18,9 @@ func newSenders(b *base, counts func() map[string]httpinput.Counts) ingesttoken.
 func (s *roleRunner) masterSenders(ctx context.Context, r *role, lease ledger.Lease) (err error) {
 	m := r.master
 	m.senders, err = ingesttoken.NewMaster(ctx, ingesttoken.MasterConfig{
-		Node:     s.senders,
-		Name:     s.cfg.Cluster.NodeName,
-		Lease:    lease,
-		Expected: func() []string { return s.expectedNodes(m) },
+		Node:    s.senders,
+		Lease:   lease,
+		Cluster: m.cluster,
 	})
 	if err == nil {
 		r.group.Add("senders", m.senders.Run)

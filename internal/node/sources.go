@@ -24,7 +24,7 @@ func (s *roleRunner) masterSources(r *role, lease ledger.Lease) *sourcewatch.Mas
 		Settings: s.cfg.Testudo.Sources,
 		Home:     s.home,
 		Lease:    lease,
-		Expected: func() []string { return s.expectedNodes(r.master) },
+		Cluster:  r.master.cluster,
 		Agents:   s.functions.agents,
 		IsFormer: s.holders.IsFormer,
 		Submit:   s.submit,

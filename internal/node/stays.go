@@ -76,12 +76,11 @@ func (b *base) mayHaveKey(id agent.ID) bool {
 }
 
 // masterEnd returns the master's end of the handover, or none if s is nil.
-func (s *stays) masterEnd(b *base, r *role) []member.Exchange {
+func (s *stays) masterEnd(r *role) []member.Exchange {
 	if s == nil {
 		return nil
 	}
-	hasAbsent := func() bool { return len(r.master.absent()) > 0 }
-	end := agentdata.NewMaster(b.cfg.Cluster.NodeName, s.keeper.Answer, hasAbsent)
+	end := agentdata.NewMaster(r.master.cluster, s.keeper.Answer)
 	r.group.Add("handover of agents' data", func(ctx context.Context) error {
 		s.ask.Store(new(askNodes(end.Ask)))
 		defer s.ask.Store(nil)

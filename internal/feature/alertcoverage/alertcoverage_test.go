@@ -18,6 +18,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
@@ -74,6 +75,7 @@ func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 		Lease:   lease,
 		Health:  status.NewBoard(),
 		Log:     slog.New(slog.DiscardHandler),
+		Cluster: &fanout.Cluster{Self: name},
 		Members: func() []member.Member { return nil },
 		Absent:  func() []member.Departure { return w.roster },
 	})
@@ -350,7 +352,7 @@ func TestWorker_ReportsBeforeItStops(t *testing.T) {
 		w.want()
 		w.raise(1)
 		worker := &Worker{Shelf: w.worker, Home: w.newHome()}
-		_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.Offer), pairtest.Of(worker.Offer))
+		_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 		synctest.Wait()
 		worker.Flush(w.Context())
 		stop()
@@ -367,7 +369,7 @@ func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
 		w.roster = []member.Departure{{Name: "absent"}, {Name: "heir"}}
 		home := w.newHome()
 		heir := &Worker{Shelf: NewShelf(home.Name(), "heir", w.retention), Home: home}
-		_, _, stop := pairtest.Connect(w.T, "heir", false, pairtest.Of(w.Offer), pairtest.Of(heir.Offer))
+		_, _, stop := pairtest.Connect(w.T, "heir", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(heir.Offer))
 		synctest.Wait()
 		w.round(w.Context(), time.Second)
 		stop()
@@ -386,7 +388,7 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 		home := w.newHome()
 		worker := &Worker{Shelf: NewShelf(home.Name(), "w", w.retention), Home: home}
 		meet := func() []alertapi.Loss {
-			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.Offer), pairtest.Of(worker.Offer))
+			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 			defer stop()
 			synctest.Wait()
 			return w.Losses(w.Context())

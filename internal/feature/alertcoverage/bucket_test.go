@@ -74,12 +74,12 @@ func TestMaster_AcceptsTheCrashOfAnEarlierCluster(t *testing.T) {
 func TestMaster_SaysThatAnUnreadBucketMayHaveALoss(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.loseUploaded()
-		if note := w.listGaps(w.Context()).Note; note != "" {
+		if note := w.listGaps(w.Context(), nil).Note; note != "" {
 			w.Errorf("with a readable bucket: %s", note)
 		}
 		check.Must(w, w.cfg.Bucket.Use(bucketout.Settings{Store: objectstore.Config{URL: "file://" + w.home + "/unmounted"}, Dir: w.home}))
 		w.checkLosses(w.Context())
-		if note := w.listGaps(w.Context()).Note; note == "" || !strings.HasSuffix(w.Remark(), note) {
+		if note := w.listGaps(w.Context(), nil).Note; note == "" || !strings.HasSuffix(w.Remark(), note) {
 			w.Errorf("got the note %q, and the remark %q", note, w.Remark())
 		}
 	})

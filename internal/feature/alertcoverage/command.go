@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/platform/logging"
@@ -26,15 +27,16 @@ type Request struct {
 type Report struct {
 	Gaps []alertapi.Loss `json:"gaps"`
 	Note string          `json:"note,omitempty"` // set if the gaps are in doubt
+	// Missing has the nodes that haven't reported which alerts they still hold.
+	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
 }
 
 // Handle answers Command. Accepting covers only the losses that exist now.
 func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
+	missing := m.round(ctx, roundTime)
 	if q == (Request{}) {
-		m.Losses(ctx)
-		return m.listGaps(ctx), nil
+		return m.listGaps(ctx, missing), nil
 	}
-	m.round(ctx, roundTime)
 	listed := m.awaitUnsaved(ctx).periods()
 	if err := m.adoptCutOffs(ctx, q.Accept, listed); err != nil {
 		return Report{}, err
@@ -45,12 +47,12 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	if err := m.save(ctx); err != nil {
 		return Report{}, err
 	}
-	return m.listGaps(ctx), nil
+	return m.listGaps(ctx, missing), nil
 }
 
-func (m *Master) listGaps(ctx context.Context) Report {
+func (m *Master) listGaps(ctx context.Context, missing []fanout.Gap) Report {
 	gaps := m.awaitUnsaved(ctx).periods()
-	return Report{Gaps: gaps, Note: m.verdicts.caveat()}
+	return Report{Gaps: gaps, Note: m.verdicts.caveat(), Missing: missing}
 }
 
 func (m *Master) accept(q Request) error {

@@ -43,6 +43,7 @@ type MasterConfig struct {
 	Shelf   *Shelf // the master's own
 	Home    confine.Dir
 	Lease   ledger.Lease // nil on a fixed master
+	Cluster *fanout.Cluster
 	Members func() []member.Member
 	Absent  func() []member.Departure
 	Bucket  *alertapi.Bucket // may be nil
@@ -54,7 +55,6 @@ type MasterConfig struct {
 type Master struct {
 	cfg      MasterConfig
 	store    *ledger.Store
-	sessions fanout.Master
 	searches chan struct{} // has an element for each round that a search waits for
 	due      chan struct{} // starts the next round early
 
@@ -97,11 +97,11 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		return report{}, m.check(ctx, s.Name(), askerOf(s))
 	})
 	protocol := fanout.Protocol{Feature: feature, Command: Command.Name}
-	track := m.sessions.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
+	protocol.Serve(mux, operator.Handle(Command, m.Handle))
 	return func(ctx context.Context) {
 		first := time.AfterFunc(introductionTime, func() { wakeup.Notify(m.due) })
 		defer first.Stop()
-		track(ctx)
+		<-ctx.Done()
 	}
 }
 
@@ -178,38 +178,36 @@ func askerOf(s *session.Session) asker {
 	}
 }
 
-// round brings the records up to date. A node that doesn't report in time keeps its record.
-func (m *Master) round(ctx context.Context, limit time.Duration) {
+// round brings the records up to date. It returns the nodes that haven't reported; they keep their records.
+func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	askers := map[string]asker{m.cfg.Shelf.node: m.cfg.Shelf.answer}
-	for node, s := range m.sessions.Workers() {
-		if s.PeerHas(feature) {
-			askers[node] = askerOf(s)
-		}
-	}
-	m.followRoster(askers)
+	m.followRoster()
 
 	o := m.snapshot().outline(m.cfg.Shelf.node)
 	o.Restored = m.cfg.Shelf.restoredAt
 	digest := o.digest()
 
-	var asking sync.WaitGroup
-	for node, ask := range askers {
-		if node != o.Master {
-			ask = m.withOutline(ask, o, digest)
+	_, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[struct{}]{
+		Feature: feature,
+		Timeout: limit,
+		Own: func(ctx context.Context) (struct{}, error) {
+			return struct{}{}, m.check(ctx, o.Master, m.cfg.Shelf.answer)
+		},
+		Worker: func(ctx context.Context, s *session.Session) (struct{}, error) {
+			return struct{}{}, m.check(ctx, s.Name(), m.withOutline(askerOf(s), o, digest))
+		},
+	})
+	for _, gap := range gaps {
+		if gap.Reason != fanout.Absent && !gap.IsUnsupported() { // a search names such a node itself
+			m.cfg.Log.Debug("A node hasn't reported its files of alerts.", "node", gap.Node, "error", gap.Detail)
 		}
-		asking.Go(func() {
-			if err := m.check(ctx, node, ask); err != nil { // a search names such a node itself
-				m.cfg.Log.Debug("A node hasn't reported its files of alerts.", "node", node, "error", err)
-			}
-		})
 	}
-	asking.Wait()
+	return gaps
 }
 
 // followRoster notes which nodes have joined, stopped or left, and ends the losses that have expired.
-func (m *Master) followRoster(askers map[string]asker) {
+func (m *Master) followRoster() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	expected := map[string]bool{}
@@ -224,7 +222,8 @@ func (m *Master) followRoster(askers map[string]asker) {
 	}
 	for _, w := range m.cfg.Members() {
 		r := expect(w.Name)
-		if askers[w.Name] == nil && time.Since(w.Connected) > roundTime { // it runs Wazuh or an older Testudo
+		s := m.cfg.Cluster.Session(w.Name)
+		if s != nil && !s.PeerHas(feature) && time.Since(w.Connected) > roundTime { // it runs Wazuh or an older Testudo
 			m.records[w.Name] = r.returned(func(loss) bool { return true })
 		}
 	}
@@ -321,7 +320,7 @@ func (all records) examine(ctx context.Context, known *record, digest *lastDiges
 		r.Files = slices.Concat(older, r.Files)
 	}
 	if len(r.Files) > maxFiles || slices.ContainsFunc(r.Files, func(f file) bool { return f.Key == 0 }) {
-		return nil, errors.New("its list of files is invalid")
+		return nil, fmt.Errorf("%w: its list of files is invalid", fanout.ErrMalformed)
 	}
 
 	found := &findings{report: r, byKey: make(map[uint64]file, len(r.Files)), kept: map[file]int64{}}
@@ -338,7 +337,7 @@ func (all records) examine(ctx context.Context, known *record, digest *lastDiges
 		return nil, err
 	}
 	if len(proof.Kept) != len(doubtful) {
-		return nil, errors.New("it hasn't verified all files")
+		return nil, fmt.Errorf("%w: it hasn't verified all files", fanout.ErrMalformed)
 	}
 	for i, f := range doubtful {
 		found.kept[f] = proof.Kept[i]

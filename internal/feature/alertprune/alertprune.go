@@ -6,10 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"sort"
-	"sync"
 	"time"
 
 	"testudo/internal/analysis/daily"
@@ -38,7 +35,17 @@ type Request struct {
 
 // Report is the answer to Command.
 type Report struct {
-	Nodes []Result `json:"nodes"`
+	Nodes   []Result     `json:"nodes"` // also the nodes with a gap, see Result.Failure
+	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
+}
+
+// Gaps returns the nodes that haven't carried out the order, or only a part of it.
+func (r Report) Gaps() []fanout.Gap {
+	gaps := r.Missing
+	for _, n := range r.Nodes {
+		gaps = fanout.WithFailure(gaps, n.Node, n.Failure)
+	}
+	return gaps
 }
 
 // Result is one node's answer to an order.
@@ -69,7 +76,7 @@ func (n Node) Prune(ctx context.Context, o daily.Order) Result {
 func (n Node) Handler(next operator.Handler) operator.Handler {
 	return operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		if r.Node == n.Name {
-			return Report{[]Result{n.Prune(ctx, r.Order)}}, nil
+			return Report{Nodes: []Result{n.Prune(ctx, r.Order)}}, nil
 		}
 		return operator.Call(ctx, next, Command, r)
 	})
@@ -85,67 +92,41 @@ func (n Node) Offer(_ *session.Session, mux *session.Mux) func(context.Context) 
 
 // Master is the master's end of the exchange.
 type Master struct {
-	Own      Node
-	Expected func() []string // the nodes that should be connected
-
-	calls fanout.Master
+	Own     Node
+	Cluster *fanout.Cluster
 }
 
 // Offer implements member.Exchange.
-func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
+func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
+	protocol.Serve(mux, operator.Handle(Command, m.Handle))
+	return nil
 }
 
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
-	workers := m.calls.Workers()
-	names := append(m.Expected(), m.Own.Name)
-	names = slices.AppendSeq(names, maps.Keys(workers))
-	sort.Strings(names)
-	names = slices.Compact(names)
 	switch {
 	case r.Node == "" && r.Consent != nil:
 		return Report{}, errors.New("a deletion needs the name of its node")
-	case r.Node == "":
-	case slices.Contains(names, r.Node):
-		names = []string{r.Node}
-	default:
+	case r.Node != "" && !slices.Contains(m.Cluster.Names(), r.Node):
 		return Report{}, fmt.Errorf("the cluster has no node %s; 'testudo ctl nodes' lists them", logging.Quote(r.Node))
 	}
-
-	results := make([]Result, len(names))
-	var asking sync.WaitGroup
-	for i, name := range names {
-		asking.Go(func() {
-			if name == m.Own.Name {
-				results[i] = m.Own.Prune(ctx, r.Order)
-			} else {
-				results[i] = ask(ctx, workers[name], r.Order)
-			}
-			results[i].Node = name
-		})
-	}
-	asking.Wait()
-	return Report{results}, nil
-}
-
-// ask passes an order to a worker. Its session is nil if it isn't connected.
-func ask(ctx context.Context, s *session.Session, o daily.Order) Result {
-	switch {
-	case s == nil:
-		return Result{Failure: "it isn't connected"}
-	case !s.PeerHas(protocol.Feature):
-		return Result{Failure: "it runs Wazuh or an older Testudo"}
-	}
 	timeout := Command.Timeout
-	if o.Consent == nil {
+	if r.Consent == nil {
 		timeout = planTime
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	result, err := operator.Call(ctx, fanout.Sender(s, nodeCommand.Name, fanout.MaxState), nodeCommand, o)
-	if err != nil {
-		return Result{Failure: "it gave no usable answer: " + logging.Quote(err.Error())}
+	results, gaps := fanout.Ask(ctx, m.Cluster, fanout.Question[Result]{
+		Feature: protocol.Feature,
+		Timeout: timeout,
+		Only:    fanout.Named(r.Node),
+		Own:     func(ctx context.Context) (Result, error) { return m.Own.Prune(ctx, r.Order), nil },
+		Worker: func(ctx context.Context, s *session.Session) (Result, error) {
+			result, err := fanout.Call(ctx, s, nodeCommand, r.Order, fanout.MaxState)
+			result.Node = s.Name()
+			return result, err
+		},
+	})
+	for _, gap := range gaps {
+		results[gap.Node] = Result{Node: gap.Node, Failure: gap.Detail}
 	}
-	return result
+	return Report{Nodes: fanout.InOrder(m.Cluster, results), Missing: gaps}, nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/vulnerability/feed"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/platform/status"
 )
@@ -81,6 +82,8 @@ type Report struct {
 	Downloads []Download  `json:"downloads,omitempty"`
 	Nodes     []Straggler `json:"nodes,omitempty"`
 	Note      string      `json:"note,omitempty"` // why the report covers only one node
+
+	MissingNodes []fanout.Gap `json:"missing_nodes,omitempty"` // the same nodes as Nodes
 }
 
 // Download is the state of the downloads of one feed.
@@ -98,6 +101,15 @@ type Straggler struct {
 	Name      string `json:"name"`
 	Reason    string `json:"reason"`
 	IsPending bool   `json:"pending,omitempty"` // files are on their way
+}
+
+// Gaps returns the nodes that aren't known to have the feeds.
+func (r *Report) Gaps() []fanout.Gap {
+	gaps := r.MissingNodes
+	for _, n := range r.Nodes {
+		gaps = fanout.WithFailure(gaps, n.Name, n.Reason)
+	}
+	return gaps
 }
 
 // IsDownloading reports whether a download is pending.

@@ -6,9 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
-	"sort"
 	"sync"
 	"time"
 
@@ -44,8 +41,7 @@ var errUntrusted = errors.New("the master takes no feed from a plain worker")
 type Master struct {
 	supplier *Supplier
 	store    *Store
-	name     string
-	expected func() []string
+	cluster  *fanout.Cluster
 	peers    fanout.Peers[peer]
 	taking   sync.Mutex // held while the master fetches files, so that it takes each from one worker
 }
@@ -56,11 +52,10 @@ type peer struct {
 	asks    chan chan<- error // each message asks for a round, and takes its outcome
 }
 
-// NewMaster makes a node's own setting the cluster's. expected names the nodes that may be absent. The
-// caller runs the Supplier.
-func NewMaster(s *Supplier, name string, expected func() []string) *Master {
+// NewMaster makes a node's own setting the cluster's. The caller runs the Supplier.
+func NewMaster(s *Supplier, cluster *fanout.Cluster) *Master {
 	s.Store.setRole(true)
-	return &Master{supplier: s, store: s.Store, name: name, expected: expected}
+	return &Master{supplier: s, store: s.Store, cluster: cluster}
 }
 
 // Offer implements member.Exchange.
@@ -68,7 +63,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.Offer(feature)
 	answer := func(ctx context.Context, r Request) (Answer, error) {
 		if s.PeerIsRestricted() && r.Op != OpList {
-			return Answer{}, errcode.RunOnMasterOrLogIn(m.name)
+			return Answer{}, errcode.RunOnMasterOrLogIn(m.cluster.Self)
 		}
 		return m.Handle(ctx, r)
 	}
@@ -85,13 +80,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
-// isIntroducing reports whether a worker that looks like Wazuh may still name its features.
-func (p *peer) isIntroducing() bool {
-	return !p.session.PeerIsTestudo() && time.Since(p.session.Opened()) < reportWait
-}
-
 func (p *peer) send(ctx context.Context, r Request) (Answer, error) {
-	return operator.Call(ctx, fanout.Sender(p.session, nodeCommand.Name, maxMessage), nodeCommand, r)
+	return fanout.Call(ctx, p.session, nodeCommand, r, maxMessage)
 }
 
 // serve runs a round with a worker after each change, and at intervals while scanning is on.
@@ -202,58 +192,60 @@ func (m *Master) Handle(ctx context.Context, r Request) (Answer, error) {
 		return m.supplier.handle(ctx, r)
 	}
 	m.store.refresh()
-	nodes := m.stragglers(ctx) // first, because the rounds may bring files
+	gaps := m.confirm(ctx) // first, because the rounds may bring files
 	answer, err := m.supplier.handle(ctx, r)
 	if answer.Report.IsScanning {
-		answer.Report.Nodes = nodes
+		answer.Report.MissingNodes = gaps
+		answer.Report.Nodes = stragglers(gaps)
 	}
 	return answer, err
 }
 
-// stragglers runs a round with each worker, and returns the nodes that may lack the master's feeds.
-func (m *Master) stragglers(ctx context.Context) []Straggler {
-	ctx, cancel := context.WithTimeout(ctx, reportWait)
-	defer cancel()
-	peers := m.peers.All()
-	names := slices.AppendSeq(m.expected(), maps.Keys(peers))
-	sort.Strings(names)
-	names = slices.Compact(names)
-
-	list := make([]Straggler, len(names))
-	var asking sync.WaitGroup
-	for i, name := range names {
-		n := &list[i]
-		n.Name = name
-		switch p := peers[name]; {
-		case name == m.name:
-		case p == nil:
-			n.Reason = "it isn't connected, and gets them when it returns"
-		case !p.isIntroducing() && !p.session.PeerHas(feature):
-			n.Reason = "it runs Wazuh or an older Testudo"
-		default:
-			asking.Go(func() { n.Reason, n.IsPending = p.awaitRound(ctx) })
-		}
-	}
-	asking.Wait()
-	return slices.DeleteFunc(list, func(n Straggler) bool { return n.Reason == "" })
+// confirm runs a round with each worker, and returns the nodes that may lack the master's feeds.
+func (m *Master) confirm(ctx context.Context) []fanout.Gap {
+	_, gaps := fanout.Ask(ctx, m.cluster, fanout.Question[struct{}]{
+		Feature: feature,
+		Timeout: reportWait,
+		Only:    func(node string) bool { return node != m.cluster.Self },
+		Worker: func(ctx context.Context, s *session.Session) (struct{}, error) {
+			return struct{}{}, m.awaitRound(ctx, s.Name())
+		},
+	})
+	return gaps
 }
 
-// awaitRound asks for a new round. It returns "" if that has succeeded.
-func (p *peer) awaitRound(ctx context.Context) (reason string, isPending bool) {
+// awaitRound asks for a new round with a worker, and returns its outcome.
+func (m *Master) awaitRound(ctx context.Context, node string) error {
+	p := m.peers.Get(node)
+	if p == nil {
+		return fanout.ErrAbsent
+	}
 	outcome := make(chan error, 1)
-	const unconfirmed = "it hasn't confirmed them yet"
 	select {
 	case p.asks <- outcome:
 	case <-ctx.Done():
-		return unconfirmed, true
+		return ctx.Err()
 	}
 	select {
 	case err := <-outcome:
-		if err != nil {
-			reason = logging.Printable(err.Error())
-		}
-		return reason, false
+		return err
 	case <-ctx.Done():
-		return unconfirmed, true
+		return ctx.Err()
 	}
+}
+
+// stragglers says what the gaps mean for the feeds.
+func stragglers(gaps []fanout.Gap) []Straggler {
+	list := make([]Straggler, len(gaps))
+	for i, gap := range gaps {
+		list[i] = Straggler{Name: gap.Node, Reason: gap.Detail}
+		switch gap.Reason {
+		case fanout.Absent:
+			list[i].Reason += ", and gets them when it returns"
+		case fanout.TimedOut:
+			list[i].Reason = "it hasn't confirmed them yet"
+			list[i].IsPending = true
+		}
+	}
+	return list
 }

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -29,6 +30,7 @@ type testNode struct {
 	cfg      *config.Config
 	scanning *finding.Current
 	systems  atomic.Pointer[[]System]
+	cluster  *fanout.Cluster // nil on a worker
 	offer    pairtest.Offer
 	ask      Sender
 	stop     func()
@@ -53,7 +55,8 @@ func (n *testNode) restart(role config.Role) {
 	}
 	n.Supplier = supplier
 	if role == config.Master {
-		m := NewMaster(supplier, "m", func() []string { return nil })
+		n.cluster = &fanout.Cluster{Self: "m"}
+		m := NewMaster(supplier, n.cluster)
 		n.offer, n.ask = m.Offer, m.Handle
 	} else {
 		w := NewWorker(supplier)
@@ -88,7 +91,7 @@ func (n *testNode) connect(worker *testNode, role identity.Role) (disconnect fun
 			e.SetIdentity(&identity.Peer{Role: role})
 		}
 		e.StartsEarly = true
-		pairtest.Of(n.offer)(e)
+		pairtest.Of(n.cluster.Offer, n.offer)(e)
 	}, pairtest.Of(worker.offer))
 	check.Eventually(n, "the worker follows", func() bool { return worker.Store.view().master != "" && worker.list().Note == "" })
 	return disconnect

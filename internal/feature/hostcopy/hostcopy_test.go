@@ -14,6 +14,7 @@ import (
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/agents/vulnerability/finding"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/throttle"
 	"testudo/internal/testkit/check"
@@ -60,11 +61,12 @@ func newCluster(t *testing.T, h *hostfacts.Host) *cluster {
 	c := &cluster{t: t}
 	c.entry.Store(&hostfacts.Entry{Host: h})
 	c.Master = NewMaster(MasterConfig{
-		Name: "m", Holder: func(agent.ID) uint64 { return c.holder.Load() }, Scanning: &finding.Current{}, Pacer: &throttle.Pacer{},
+		Cluster: &fanout.Cluster{Self: "m"},
+		Holder:  func(agent.ID) uint64 { return c.holder.Load() }, Scanning: &finding.Current{}, Pacer: &throttle.Pacer{},
 		Agents: func(context.Context) ([]agent.ID, []string) { return firstIDs(1), []string{"w"} },
 	})
-	_, _, c.disconnect = pairtest.Connect(t, "w", false, pairtest.Of(c.Offer), pairtest.Of(Worker{Own: c.source}.Offer))
-	pairtest.Connect(t, "older", false, pairtest.Of(c.Offer), pairtest.Of())
+	_, _, c.disconnect = pairtest.Connect(t, "w", false, pairtest.Of(c.c.Cluster.Offer, c.Offer), pairtest.Of(Worker{Own: c.source}.Offer))
+	pairtest.Connect(t, "older", false, pairtest.Of(c.c.Cluster.Offer, c.Offer), pairtest.Of())
 	synctest.Wait()
 	return c
 }
@@ -107,10 +109,8 @@ func TestMaster_FollowsTheWorker(t *testing.T) {
 		}
 		c.entry.Store(&hostfacts.Entry{Host: after})
 		c.expect("w", after, hostfacts.NoGap)
-		pairtest.Connect(t, "wazuh", true, pairtest.Of(c.Offer), pairtest.Of())
+		pairtest.Connect(t, "wazuh", true, pairtest.Of(c.c.Cluster.Offer, c.Offer), pairtest.Of())
 		synctest.Wait()
-		c.expect("wazuh", after, hostfacts.NodeAbsent)
-		pairtest.Quiet(introductionTime)
 		c.expect("wazuh", nil, hostfacts.NodeUnable)
 		c.expect("older", nil, hostfacts.NodeUnable)
 	})

@@ -3,6 +3,7 @@ package hostcopy
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,8 +24,6 @@ const (
 	replyTimeout = 5 * time.Second
 	// probeTimeout is the wait for a worker whose last request has failed.
 	probeTimeout = 500 * time.Millisecond
-	// introductionTime is how long after connecting a worker without features counts as a Wazuh node.
-	introductionTime = 3 * time.Second
 	// copyTime is the time after which a question asks for no further page.
 	copyTime = 4 * time.Second
 
@@ -35,8 +34,8 @@ const (
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Name string
-	Own  Source
+	Cluster *fanout.Cluster
+	Own     Source
 	// Agents lists all agents with their nodes.
 	Agents func(context.Context) (ids []agent.ID, nodes []string)
 	// Holder returns a number that changes when an agent is removed, or its id goes to another. It must be fast.
@@ -88,33 +87,58 @@ func (m *Master) Entries(ctx context.Context, topic hostfacts.Topics, ids []agen
 func (m *Master) gather(
 	ctx context.Context, topic hostfacts.Topics, ids []agent.ID, nodes []string, deadline time.Time,
 ) []hostfacts.Entry {
-	entries := make([]hostfacts.Entry, len(ids))
-	var asking sync.WaitGroup
-	for node, b := range byNode(ids, nodes, m.c.Name) {
-		asking.Go(func() {
-			holders := m.copies.holders(b.ids)
-			found := m.askNode(ctx, node, topic, b.ids, deadline)
-			m.copies.merge(topic, node, b.ids, holders, found)
-			b.place(entries, found)
-		})
+	cluster := m.c.Cluster
+	batches := byNode(ids, nodes, cluster.Self)
+	holders := make(map[string][]uint64, len(batches))
+	for node, b := range batches {
+		holders[node] = m.copies.holders(b.ids)
 	}
-	asking.Wait()
+	answers, gaps := fanout.Ask(ctx, cluster, fanout.Question[[]hostfacts.Entry]{
+		Feature: feature,
+		Timeout: probeTimeout + copyTime + replyTimeout,
+		Only:    func(node string) bool { return batches[node] != nil },
+		Own: func(ctx context.Context) ([]hostfacts.Entry, error) {
+			return m.c.Own.entries(ctx, topic, batches[cluster.Self].ids, deadline), nil
+		},
+		Worker: func(ctx context.Context, s *session.Session) ([]hostfacts.Entry, error) {
+			return m.askWorker(ctx, s.Name(), topic, batches[s.Name()].ids, deadline)
+		},
+	})
+
+	entries := make([]hostfacts.Entry, len(ids))
+	for node, b := range batches {
+		found, hasAnswered := answers[node]
+		if !hasAnswered {
+			found = padded(nil, len(b.ids), gapOf(node, gaps))
+		}
+		m.copies.merge(topic, node, b.ids, holders[node], found)
+		b.place(entries, found)
+	}
 	return entries
 }
 
-func (m *Master) askNode(
+// gapOf returns why the agents of a node that has given no answer have no facts.
+func gapOf(node string, gaps []fanout.Gap) hostfacts.Gap {
+	isUnable := func(g fanout.Gap) bool { return g.Node == node && g.IsUnsupported() }
+	switch {
+	case node == "":
+		return hostfacts.NeverConnected
+	case slices.ContainsFunc(gaps, isUnable):
+		return hostfacts.NodeUnable
+	}
+	return hostfacts.NodeAbsent // also for a node that the cluster has forgotten
+}
+
+// askWorker returns an entry for each agent. If a page fails, the earlier ones still count.
+func (m *Master) askWorker(
 	ctx context.Context, node string, topic hostfacts.Topics, ids []agent.ID, deadline time.Time,
-) []hostfacts.Entry {
+) ([]hostfacts.Entry, error) {
 	l := m.workers.Get(node)
 	switch {
-	case node == m.c.Name:
-		return m.c.Own.entries(ctx, topic, ids, deadline)
-	case node == "":
-		return padded(nil, len(ids), hostfacts.NeverConnected)
-	case l == nil, l.isIntroducing(), l.isHanging(ctx):
-		return padded(nil, len(ids), hostfacts.NodeAbsent)
-	case !l.session.PeerHas(feature):
-		return padded(nil, len(ids), hostfacts.NodeUnable)
+	case l == nil:
+		return nil, fanout.ErrAbsent
+	case l.isHanging(ctx):
+		return nil, context.DeadlineExceeded
 	}
 
 	entries := make([]hostfacts.Entry, 0, len(ids))
@@ -125,11 +149,11 @@ func (m *Master) askNode(
 		page, err := m.askPage(ctx, l, q)
 		if err != nil {
 			m.noteFailure(ctx, l, err)
-			return padded(entries, len(ids), hostfacts.NodeAbsent)
+			return padded(entries, len(ids), hostfacts.NodeAbsent), nil
 		}
 		entries = append(entries, page...)
 	}
-	return padded(entries, len(ids), hostfacts.Unread)
+	return padded(entries, len(ids), hostfacts.Unread), nil
 }
 
 // askPage completes the request with the revisions of the copies, and returns the entries of its first agents.
@@ -182,11 +206,6 @@ func (l *link) ask(ctx context.Context, q request, timeout time.Duration) ([]byt
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-}
-
-// isIntroducing reports whether a worker has just connected, and may still name its features.
-func (l *link) isIntroducing() bool {
-	return !l.session.PeerIsTestudo() && time.Since(l.session.Opened()) < introductionTime
 }
 
 // isHanging sends an empty request to a worker that has failed, so that only one question waits long for it.

@@ -8,12 +8,12 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
-	"sort"
-	"sync"
 	"time"
 
 	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/logging"
 )
 
@@ -44,6 +44,20 @@ type Report struct {
 	Unreached []string `json:"unreached_nodes,omitempty"`
 	// Unable lists the nodes that run Wazuh or an older Testudo.
 	Unable []string `json:"nodes_without_input,omitempty"`
+	// Missing has the nodes of both lists, with the reasons.
+	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
+}
+
+// Gaps returns the nodes that took no part.
+func (r *Report) Gaps() []fanout.Gap {
+	gaps := r.Missing
+	for _, node := range r.Unreached {
+		gaps = fanout.WithFailure(gaps, node, "it gives no answer")
+	}
+	for _, node := range r.Unable {
+		gaps = fanout.WithFailure(gaps, node, "it runs Wazuh or an older Testudo")
+	}
+	return gaps
 }
 
 // Entry describes a sender by its newest token, with the sum of all nodes' counts.
@@ -123,36 +137,38 @@ func (r Request) notFound() error {
 // callNodes brings all workers in sync, and returns the cluster's counts. It notes in the report
 // which nodes took no part.
 func (m *Master) callNodes(ctx context.Context, report *Report) map[string]httpinput.Counts {
-	links := m.links.All()
-	report.Unreached = slices.DeleteFunc(m.cfg.Expected(), func(name string) bool {
-		return name == m.cfg.Name || links[name] != nil
+	byNode, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[map[string]httpinput.Counts]{
+		Feature: feature,
+		Timeout: askTime,
+		Own:     func(context.Context) (map[string]httpinput.Counts, error) { return m.cfg.Counts(), nil },
+		Worker:  m.callWorker,
 	})
-	counts := m.cfg.Counts()
-	var mu sync.Mutex
-	var calls sync.WaitGroup
-	for name, l := range links {
-		if !l.session.PeerHas(feature) {
-			report.Unable = append(report.Unable, name)
-			continue
+	report.Missing = gaps
+	for _, gap := range gaps {
+		if gap.IsUnsupported() {
+			report.Unable = append(report.Unable, gap.Node)
+		} else {
+			report.Unreached = append(report.Unreached, gap.Node)
 		}
-		calls.Go(func() {
-			state, err := m.send(ctx, l)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				report.Unreached = append(report.Unreached, name)
-			}
-			for sender, c := range state.Counts {
-				c.Cause = logging.Cut(c.Cause)
-				counts[sender] = counts[sender].Plus(c)
-			}
-		})
 	}
-	calls.Wait()
-	sort.Strings(report.Unable)
-	sort.Strings(report.Unreached)
-	report.Unreached = slices.Compact(report.Unreached)
-	return counts
+	sums := map[string]httpinput.Counts{}
+	for _, counts := range byNode {
+		for sender, c := range counts {
+			c.Cause = logging.Cut(c.Cause)
+			sums[sender] = sums[sender].Plus(c)
+		}
+	}
+	return sums
+}
+
+// callWorker brings a worker in sync, and returns its counts.
+func (m *Master) callWorker(ctx context.Context, s *session.Session) (map[string]httpinput.Counts, error) {
+	l := m.links.Get(s.Name())
+	if l == nil {
+		return nil, fanout.ErrAbsent
+	}
+	state, err := m.send(ctx, l)
+	return state.Counts, err
 }
 
 // list fills in the senders, sorted by name.

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 
 	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -45,10 +46,9 @@ func newNode(t *testing.T, text []byte) *testNode {
 
 func (n *testNode) lead(lease ledger.Lease) *testNode {
 	m, err := NewMaster(n.t.Context(), MasterConfig{
-		Node:     n.Node,
-		Name:     "m",
-		Lease:    lease,
-		Expected: func() []string { return []string{"m", "w"} },
+		Node:    n.Node,
+		Lease:   lease,
+		Cluster: &fanout.Cluster{Self: "m", Expected: func() []string { return []string{"m", "w"} }},
 	})
 	check.Must(n.t, err)
 	n.Master = m
@@ -62,7 +62,7 @@ func (n *testNode) connect(w *testNode) (stop func()) {
 	_, _, disconnect := pairtest.Connect(n.t, "w", false, func(e *pairtest.End) {
 		e.SetIdentity(&identity.Peer{Name: "w", Role: identity.Worker})
 		e.StartsEarly = true
-		pairtest.Of(n.Offer)(e)
+		pairtest.Of(n.cfg.Cluster.Offer, n.Offer)(e)
 	}, pairtest.Of(Worker(w.Node).Offer))
 	synctest.Wait()
 	return func() {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -25,9 +24,8 @@ const retryTime = 5 * time.Second
 // MasterConfig configures a Master.
 type MasterConfig struct {
 	Node
-	Name     string
-	Lease    ledger.Lease    // nil on a fixed master
-	Expected func() []string // returns the nodes that belong to the cluster even if they aren't connected
+	Cluster *fanout.Cluster
+	Lease   ledger.Lease // nil on a fixed master
 }
 
 // Master is the master's end of the exchange.
@@ -190,12 +188,12 @@ func (m *Master) send(ctx context.Context, l *link) (state workerState, err erro
 		all = withoutReceipts(all)
 	}
 	payload, _ := json.Marshal(all) // can't fail
-	reply, err := l.session.Request(ctx, cmdTokens, payload)
+	reply, err := fanout.Send(ctx, l.session, cmdTokens, payload, maxMessage)
 	if err != nil {
 		return state, err
 	}
-	if len(reply) > maxMessage || json.Unmarshal(reply, &state) != nil {
-		return workerState{}, errors.New("its answer is malformed")
+	if json.Unmarshal(reply, &state) != nil {
+		return workerState{}, fanout.ErrMalformed
 	}
 
 	if len(state.Receipts) == 0 {

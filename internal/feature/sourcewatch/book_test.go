@@ -2,7 +2,6 @@ package sourcewatch
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/functions/agentapi"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/check"
@@ -74,7 +74,7 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 		}
 		for name, lasts := range c.lasts {
 			for s, last := range lasts {
-				if c.nodes[name].err == nil {
+				if c.nodes[name].gap == nil {
 					in.add(name, answer{Now: c.now, Rows: []source.Row{{Source: s, Counts: source.Counts{Last: last}}}})
 				}
 			}
@@ -123,7 +123,7 @@ func TestBook_AnnouncesSilenceOnceAcrossRestarts(t *testing.T) {
 func TestBook_TellsSilenceFromOtherCauses(t *testing.T) {
 	log, moved := file("/app.1.log"), gate
 	moved.Address = "192.0.2.8"
-	down := errors.New("down")
+	down := &fanout.Gap{Reason: fanout.Absent}
 	for name, test := range map[string]struct {
 		source source.Source
 		then   func(*cluster)
@@ -139,15 +139,15 @@ func TestBook_TellsSilenceFromOtherCauses(t *testing.T) {
 		"a disconnected agent":  {log, func(c *cluster) { c.agent.IsActive = false; c.wait(day) }, ""},
 		"a dead agent":          {log, func(c *cluster) { c.isAlive = false; c.wait(day) }, ""},
 		"a replaced agent":      {log, func(c *cluster) { c.agent.Name = "db"; c.wait(day) }, ""},
-		"an agent on Wazuh":     {log, func(c *cluster) { c.agent.Node, c.nodes["b"].err = "b", down; c.wait(day) }, ""},
+		"an agent on Wazuh":     {log, func(c *cluster) { c.agent.Node, c.nodes["b"].gap = "b", down; c.wait(day) }, ""},
 		"a full table":          {log, func(c *cluster) { c.restart(); c.nodes["a"].full = []source.Sender{log.Sender()}; c.wait(day) }, ""},
 		"a backlog":             {gate, func(c *cluster) { c.nodes["a"].isBehind = true; c.wait(day) }, ""},
-		"another node is down":  {gate, func(c *cluster) { c.nodes["b"].err = down; c.wait(55 * time.Minute) }, ""},
-		"and stays down":        {gate, func(c *cluster) { c.nodes["b"].err = down; c.wait(time.Hour) }, "began"},
+		"another node is down":  {gate, func(c *cluster) { c.nodes["b"].gap = down; c.wait(55 * time.Minute) }, ""},
+		"and stays down":        {gate, func(c *cluster) { c.nodes["b"].gap = down; c.wait(time.Hour) }, "began"},
 		"its node was down": {gate, func(c *cluster) {
-			c.nodes["a"].err = down
+			c.nodes["a"].gap = down
 			c.wait(day)
-			c.nodes["a"].err = nil
+			c.nodes["a"].gap = nil
 			c.wait(10 * time.Minute)
 		}, ""},
 	} {
@@ -211,17 +211,21 @@ func TestCensus_PagesAndNamesGaps(t *testing.T) {
 		}
 		table.Shard(0).Count(&e, false)
 	}
-	c := takeCensus(t.Context(), map[string]asker{
-		"a": Node{Table: func() (*source.Table, bool) { return table, false }}.answer,
-		"b": askWorker(nil),
-		"c": func(context.Context, question) (answer, error) {
-			return answer{Rows: make([]source.Row, rowsPerAnswer)}, nil
-		}, // never ends
-	})
+	cluster := &fanout.Cluster{Self: "a", Expected: func() []string { return []string{"b"} }}
+	c := takeCensus(t.Context(), cluster, Node{Table: func() (*source.Table, bool) { return table, false }}.answer)
 	limited := viewer{sees: func(s source.Source) bool { return s.AgentID == "007" }}
 	list := c.list(t.Context(), c.items(), Query{Offset: 99, Limit: 5}, limited, nil)
 	got := fmt.Sprint(len(c.sources), list.Total, len(list.Sources), list.Complete, list.Sources[0].Shapes, list.Gaps)
 	if want := "2100 100 1 false [{door 1  false}] [{a its table is full, and leaves out sources of agent 007} {b it isn't connected}]"; got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestReadTable_IsBounded(t *testing.T) {
+	endless := func(context.Context, question) (answer, error) {
+		return answer{Rows: make([]source.Row, rowsPerAnswer)}, nil
+	}
+	if all, _ := readTable(t.Context(), endless); len(all.Rows) > source.MaxSources {
+		t.Errorf("it keeps %d rows", len(all.Rows))
 	}
 }

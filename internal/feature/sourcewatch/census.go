@@ -3,11 +3,11 @@ package sourcewatch
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/sorted"
 )
 
@@ -22,7 +22,7 @@ type census struct {
 
 type nodeState struct {
 	ask      asker
-	err      error // why the node gave no table
+	gap      *fanout.Gap // why the node gave no table
 	isBehind bool
 	full     []source.Sender
 }
@@ -35,53 +35,58 @@ type sighting struct {
 	idle   time.Duration // since that event, by that node's clock
 }
 
-// takeCensus asks all nodes at the same time.
-func takeCensus(ctx context.Context, nodes map[string]asker) *census {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
+// table is a node's first answer, with the rows of all further ones.
+type table struct {
+	answer
+	ask asker
+}
+
+// takeCensus asks all nodes for their tables. own asks this node.
+func takeCensus(ctx context.Context, cluster *fanout.Cluster, own asker) *census {
+	tables, gaps := fanout.Ask(ctx, cluster, fanout.Question[table]{
+		Feature: protocol.Feature,
+		Timeout: askTime,
+		Own:     func(ctx context.Context) (table, error) { return readTable(ctx, own) },
+		Worker:  func(ctx context.Context, s *session.Session) (table, error) { return readTable(ctx, askerOf(s)) },
+	})
 	c := &census{nodes: map[string]*nodeState{}, sources: map[string]*sighting{}}
-	var mu sync.Mutex
-	var asking sync.WaitGroup
-	for name, ask := range nodes {
-		asking.Go(func() {
-			table, err := readTable(ctx, ask)
-			mu.Lock()
-			defer mu.Unlock()
-			c.nodes[name] = &nodeState{
-				ask:      ask,
-				err:      err,
-				isBehind: table.IsBehind,
-				full:     table.Full[:min(len(table.Full), maxFull)],
-			}
-			c.add(name, table)
-		})
+	for _, gap := range gaps {
+		c.nodes[gap.Node] = &nodeState{gap: &gap}
 	}
-	asking.Wait()
+	for name, t := range tables {
+		c.nodes[name] = &nodeState{ask: t.ask, isBehind: t.IsBehind, full: t.Full[:min(len(t.Full), maxFull)]}
+		c.add(name, t.answer)
+	}
 	return c
 }
 
-// readTable returns a node's first answer, with the rows of all further ones.
-func readTable(ctx context.Context, ask asker) (answer, error) {
-	table, err := ask(ctx, question{})
-	if err != nil {
-		return answer{}, err
+func askerOf(s *session.Session) asker {
+	return func(ctx context.Context, q question) (answer, error) {
+		return fanout.Call(ctx, s, nodeCommand, q, maxAnswerBytes)
 	}
-	page := table
-	for len(page.Rows) == rowsPerAnswer && len(table.Rows) < source.MaxSources {
-		last := page.Rows[len(page.Rows)-1]
-		if page, err = ask(ctx, question{After: last.Key()}); err != nil {
-			return answer{}, err
-		}
-		table.Rows = append(table.Rows, page.Rows...)
-	}
-	if len(table.Rows) > source.MaxSources {
-		return answer{}, fanout.ErrTooLong
-	}
-	return table, nil
 }
 
-func (c *census) add(node string, table answer) {
-	for _, row := range table.Rows {
+func readTable(ctx context.Context, ask asker) (table, error) {
+	all, err := ask(ctx, question{})
+	if err != nil {
+		return table{}, err
+	}
+	page := all
+	for len(page.Rows) == rowsPerAnswer && len(all.Rows) < source.MaxSources {
+		last := page.Rows[len(page.Rows)-1]
+		if page, err = ask(ctx, question{After: last.Key()}); err != nil {
+			return table{}, err
+		}
+		all.Rows = append(all.Rows, page.Rows...)
+	}
+	if len(all.Rows) > source.MaxSources {
+		return table{}, fanout.ErrTooLong
+	}
+	return table{answer: all, ask: ask}, nil
+}
+
+func (c *census) add(node string, a answer) {
+	for _, row := range a.Rows {
 		isForeign := row.LocalTo != "" && row.LocalTo != node
 		if isForeign || !row.IsValid() {
 			continue
@@ -92,7 +97,7 @@ func (c *census) add(node string, table answer) {
 			s = new(sighting)
 			c.sources[id] = s
 		}
-		if idle := table.Now.Sub(row.Last).Abs(); s.latest == "" || idle < s.idle {
+		if idle := a.Now.Sub(row.Last).Abs(); s.latest == "" || idle < s.idle {
 			s.latest = node
 			s.idle = idle
 		}
@@ -104,7 +109,7 @@ func (c *census) add(node string, table answer) {
 // wouldShow reports whether the census would show new lines of a source that arrive at a node.
 func (c *census) wouldShow(node, id string, s source.Source) bool {
 	n := c.nodes[node]
-	if n == nil || n.err != nil || n.isBehind {
+	if n == nil || n.gap != nil || n.isBehind {
 		return false
 	}
 	// A file's row doesn't prove that the table has room for the file with the next date.

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 )
@@ -59,12 +60,12 @@ func (c *census) list(ctx context.Context, items map[string]source.Item, q Query
 	gaps = append([]source.Gap{}, gaps...)
 	for _, name := range sorted.Keys(c.nodes) {
 		n := c.nodes[name]
-		err := n.err
-		if err == nil {
-			err = c.addShapes(ctx, name, page, v)
+		if n.gap != nil {
+			gaps = append(gaps, source.Gap{Node: name, Reason: n.gap.Detail})
+			continue
 		}
-		if err != nil {
-			gaps = append(gaps, source.Gap{Node: name, Reason: err.Error()})
+		if err := c.addShapes(ctx, name, page, v); err != nil {
+			gaps = append(gaps, source.Gap{Node: name, Reason: fanout.NewGap(name, err).Detail})
 		}
 		if n.isBehind {
 			gaps = append(gaps, source.Gap{

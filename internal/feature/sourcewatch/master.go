@@ -62,15 +62,14 @@ type Master struct {
 	Node
 	Settings config.SourceSettings
 	Home     confine.Dir
-	Lease    ledger.Lease    // nil on a fixed master
-	Expected func() []string // the nodes that should be connected
+	Lease    ledger.Lease // nil on a fixed master
+	Cluster  *fanout.Cluster
 	Agents   Agents
 	IsFormer func(agent.ID, agent.NameHash) bool // the id has passed to an agent with another name
 	Submit   func(ctx context.Context, message []byte) error
 	Health   *status.Board
 	Log      *slog.Logger
 
-	calls    fanout.Master
 	failures logging.Recurring
 	asking   sync.Mutex // one user's question at a time, because each holds the tables of all nodes
 
@@ -80,40 +79,13 @@ type Master struct {
 }
 
 // Offer implements member.Exchange.
-func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
+func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
+	protocol.Serve(mux, operator.Handle(Command, m.Handle))
+	return nil
 }
 
 // census asks all nodes for their tables.
-func (m *Master) census(ctx context.Context) *census {
-	nodes := map[string]asker{}
-	for _, name := range m.Expected() {
-		nodes[name] = askWorker(nil)
-	}
-	for name, s := range m.calls.Workers() {
-		nodes[name] = askWorker(s)
-	}
-	nodes[m.Name] = m.answer
-	return takeCensus(ctx, nodes)
-}
-
-// askWorker returns the asker for a worker. s is nil if the worker isn't connected.
-func askWorker(s *session.Session) asker {
-	send := fanout.Sender(s, nodeCommand.Name, maxAnswerBytes)
-	return func(ctx context.Context, q question) (answer, error) {
-		switch {
-		case s == nil:
-			return answer{}, errors.New("it isn't connected")
-		case !s.PeerHas(protocol.Feature):
-			return answer{}, errors.New("it runs Wazuh or an older Testudo")
-		}
-		a, err := operator.Call(ctx, send, nodeCommand, q)
-		if err != nil {
-			return answer{}, errors.New("it gives no answer: " + logging.Quote(err.Error()))
-		}
-		return a, nil
-	}
-}
+func (m *Master) census(ctx context.Context) *census { return takeCensus(ctx, m.Cluster, m.answer) }
 
 // lock locks m.mu, and adds a census to the book. The first call opens the book, so that a takeover
 // doesn't wait for that.

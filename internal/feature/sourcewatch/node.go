@@ -77,7 +77,7 @@ type answer struct {
 	Shapes   map[string][]source.Shape `json:"shapes,omitempty"`
 }
 
-// asker gets an answer from one node. Its error is a clause for source.Gap.
+// asker gets an answer from one node.
 type asker func(context.Context, question) (answer, error)
 
 // Node gives access to this node's sources.

@@ -35,10 +35,30 @@ type Roster struct {
 	Log    *slog.Logger
 }
 
-// ExpectWorkers tells master which workers were known before this node started, which nodes have
-// elected it, and which nodes earlier masters have registered. The master reports them as absent
-// until they connect.
-func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, members []replica.Member, registered []string) {
+// Sources names the nodes that belong to the cluster, apart from the stored ones.
+type Sources struct {
+	Members    func() []replica.Member // the current members of the election
+	Registered []string                // the nodes that earlier masters have admitted, and none has forgotten
+}
+
+// Expect tells a new master which nodes to expect, and returns the value of fanout.Cluster.Expected.
+// Call it before the master serves.
+func (r Roster) Expect(ctx context.Context, master *member.Master, from Sources) (expected func() []string) {
+	master.Expect(r.earlierWorkers(ctx, from))
+	return func() []string {
+		names := master.Known()
+		for _, m := range from.Members() { // a later member may never have been this master's worker
+			if !m.Witness {
+				names = append(names, m.Name)
+			}
+		}
+		return names
+	}
+}
+
+// earlierWorkers returns the stored workers, after it has added those of the other sources. The master
+// reports them as absent until they connect.
+func (r Roster) earlierWorkers(ctx context.Context, from Sources) []member.Departure {
 	stored, err := r.Nodes(ctx)
 	if err != nil {
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
@@ -49,13 +69,13 @@ func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, member
 			stored = append(stored, filestate.NodeState{Node: name, Role: string(config.Worker), Address: address})
 		}
 	}
-	for _, m := range members { // among them is the previous master
+	for _, m := range from.Members() { // among them is the previous master
 		if !m.Witness {
 			host, _, _ := net.SplitHostPort(m.Address) // a member's address has a port
 			add(m.Name, host)
 		}
 	}
-	for _, name := range registered {
+	for _, name := range from.Registered {
 		add(name, "")
 	}
 	var workers []member.Departure
@@ -67,7 +87,7 @@ func (r Roster) ExpectWorkers(ctx context.Context, master *member.Master, member
 			r.States.SetNode(s)
 		}
 	}
-	master.Expect(workers)
+	return workers
 }
 
 // ForgetOthers deletes a worker's stored file states of all other nodes. They are

@@ -3,10 +3,12 @@ package roster
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
@@ -14,7 +16,7 @@ import (
 
 // When a killed master restarts, it lists its former workers as absent and not
 // synchronised. The other members of the election and the registered nodes are absent too.
-func TestExpectWorkers(t *testing.T) {
+func TestExpect(t *testing.T) {
 	r := Roster{Self: "promoted", Dir: t.TempDir()}
 	path := filepath.Join(r.Dir, layout.ClusterDB)
 	err := os.MkdirAll(filepath.Dir(path), 0o700)
@@ -33,9 +35,16 @@ func TestExpectWorkers(t *testing.T) {
 		t.Fatal(err)
 	}
 	master := member.NewMaster(member.MasterConfig{})
-	r.ExpectWorkers(t.Context(), master,
-		[]replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}},
-		[]string{"promoted", "w1", "w2", "w3"})
+	members := []replica.Member{{Name: "promoted"}, {Name: "w1"}, {Name: "w2", Address: "192.0.2.2:1516"}, {Name: "x", Witness: true}}
+	cluster := fanout.Cluster{Self: r.Self}
+	cluster.Expected = r.Expect(t.Context(), master, Sources{
+		Members:    func() []replica.Member { return members },
+		Registered: []string{"promoted", "w1", "w2", "w3"},
+	})
+	members = append(members, replica.Member{Name: "later"})
+	if names := cluster.Names(); !slices.Equal(names, []string{"promoted", "later", "w1", "w2", "w3"}) {
+		t.Errorf("expected: %q", names)
+	}
 	if absent := master.Absent(); len(absent) != 3 || absent[0].Name != "w1" || !absent[0].Ended.Equal(checked) || absent[1].Address != "192.0.2.2" {
 		t.Errorf("absent: %+v", absent)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -21,11 +22,17 @@ func repeat(_ context.Context, request []byte) ([]byte, error) {
 func TestAsk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var isAbsent atomic.Bool
-		m := NewMaster("m", repeat, isAbsent.Load)
+		cluster := &fanout.Cluster{Self: "m", Expected: func() []string {
+			if isAbsent.Load() {
+				return []string{"c"}
+			}
+			return nil
+		}}
+		m := NewMaster(cluster, repeat)
 		go m.Run(t.Context())
 		a, b := &Worker{Answer: repeat}, &Worker{Answer: repeat}
-		pairtest.Connect(t, "a", false, pairtest.Of(m.Offer), pairtest.Of(a.Offer))
-		pairtest.Connect(t, "b", false, pairtest.Of(m.Offer), pairtest.Of(b.Offer))
+		pairtest.Connect(t, "a", false, pairtest.Of(cluster.Offer, m.Offer), pairtest.Of(a.Offer))
+		pairtest.Connect(t, "b", false, pairtest.Of(cluster.Offer, m.Offer), pairtest.Of(b.Offer))
 		expect := func(node, request string, replies int, absent, calm bool) {
 			t.Helper()
 			pairtest.Quiet(3100 * time.Millisecond)
@@ -42,7 +49,7 @@ func TestAsk(t *testing.T) {
 		isAbsent.Store(false)
 		expect("", "1", 2, false, false)
 		expect("", "1", 2, false, true)
-		pairtest.Connect(t, "older", false, pairtest.Of(m.Offer), pairtest.Of())
+		pairtest.Connect(t, "older", false, pairtest.Of(cluster.Offer, m.Offer), pairtest.Of())
 		expect("", "1", 2, false, false)
 		if _, err := a.Ask(t.Context(), Question{Request: []byte(strings.Repeat("1", maxRequest))}); err == nil {
 			t.Error("a long request is accepted")

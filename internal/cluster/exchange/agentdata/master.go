@@ -1,38 +1,32 @@
 package agentdata
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/lifecycle"
 )
 
 // Master is the master's end.
 type Master struct {
-	name     string
-	answer   Answer
-	isAbsent func() bool
+	cluster *fanout.Cluster
+	answer  Answer
 
 	mu        sync.Mutex
-	workers   map[string]*session.Session
 	disturbed time.Time // when a node last came, went or was absent
 }
 
-// NewMaster returns the end of the master with this name. isAbsent reports whether an expected
-// node isn't connected.
-func NewMaster(name string, answer Answer, isAbsent func() bool) *Master {
-	return &Master{
-		name:      name,
-		answer:    answer,
-		isAbsent:  isAbsent,
-		workers:   map[string]*session.Session{},
-		disturbed: time.Now(),
-	}
+// NewMaster returns the master's end. answer gives the master's own replies.
+func NewMaster(cluster *fanout.Cluster, answer Answer) *Master {
+	return &Master{cluster: cluster, answer: answer, disturbed: time.Now()}
 }
 
 // Offer implements member.Exchange.
@@ -52,97 +46,82 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	mux.HandleLate(command, session.InBackground(maxRelayed, maxRequest, relay))
 
 	return func(ctx context.Context) {
-		m.mu.Lock()
-		m.workers[s.Name()] = s
-		m.disturbed = time.Now()
-		m.mu.Unlock()
-
+		m.disturb(time.Now())
 		<-ctx.Done()
-
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		m.disturbed = time.Now()
-		if m.workers[s.Name()] == s {
-			delete(m.workers, s.Name())
-		}
+		m.disturb(time.Now())
 	}
+}
+
+func (m *Master) disturb(at time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.disturbed = at
+}
+
+// calm returns the value for Roll.Calm.
+func (m *Master) calm() time.Duration {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return max(0, time.Since(m.disturbed))
 }
 
 // Run watches for absent nodes until ctx ends, so that Roll.Calm excludes a node's absence even
 // after the node has been forgotten.
 func (m *Master) Run(ctx context.Context) error {
 	for lifecycle.WaitTick(ctx, time.Second) {
-		if m.isAbsent() {
-			m.mu.Lock()
-			m.disturbed = time.Now().Add(time.Second)
-			m.mu.Unlock()
+		if len(m.cluster.Absent()) > 0 {
+			m.disturb(time.Now().Add(time.Second))
 		}
 	}
 	return nil
 }
 
 // Ask sends the master's own question to its workers.
-func (m *Master) Ask(ctx context.Context, q Question) (Roll, error) { return m.ask(ctx, m.name, q) }
-
-// nodes returns the nodes that can reply, and the value for Roll.Calm.
-func (m *Master) nodes() (nodes map[string]Answer, calm time.Duration) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	nodes = map[string]Answer{m.name: m.answer}
-	calm = max(0, time.Since(m.disturbed))
-	for name, s := range m.workers {
-		if !s.PeerHas(feature) {
-			calm = 0
-			continue
-		}
-		nodes[name] = func(ctx context.Context, request []byte) ([]byte, error) {
-			return s.Request(ctx, command, request)
-		}
-	}
-	return nodes, calm
+func (m *Master) Ask(ctx context.Context, q Question) (Roll, error) {
+	return m.ask(ctx, m.cluster.Self, q)
 }
 
 // ask returns an error only if the question is for one node.
 func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error) {
-	nodes, calm := m.nodes()
-	delete(nodes, asker)
-	if q.Node != "" {
-		reply, err := q.sendTo(ctx, nodes[q.Node])
-		return Roll{Replies: map[string]json.RawMessage{q.Node: reply}}, err
-	}
+	calm := m.calm()
+	timeout, maxBytes := q.limits()
+	isNamed := fanout.Named(q.Node)
+	replies, gaps := fanout.Ask(ctx, m.cluster, fanout.Question[json.RawMessage]{
+		Feature: feature,
+		Timeout: timeout,
+		Only:    func(node string) bool { return node != asker && isNamed(node) },
+		Own: func(ctx context.Context) (json.RawMessage, error) {
+			ctx, cancel := context.WithTimeout(ctx, timeout)
+			defer cancel()
+			reply, err := m.answer(ctx, q.Request)
+			return reply, cmp.Or(err, checkReply(reply, maxBytes))
+		},
+		Worker: func(ctx context.Context, s *session.Session) (json.RawMessage, error) {
+			reply, err := s.Request(ctx, command, q.Request)
+			return reply, cmp.Or(err, checkReply(reply, maxBytes))
+		},
+	})
 
-	roll := Roll{Replies: map[string]json.RawMessage{}}
-	var mu sync.Mutex
-	var asking sync.WaitGroup
-	for name, node := range nodes {
-		asking.Go(func() {
-			if reply, err := q.sendTo(ctx, node); err == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				roll.Replies[name] = reply
-			}
-		})
-	}
-	asking.Wait()
-
-	roll.Absent = len(roll.Replies) < len(nodes) || m.isAbsent()
-	if !roll.Absent {
+	roll := Roll{Replies: replies}
+	switch {
+	case q.Node == "" && len(gaps) == 0:
 		roll.Calm = calm
+	case q.Node == "":
+		roll.Absent = slices.ContainsFunc(gaps, func(g fanout.Gap) bool { return !g.IsUnsupported() })
+	case len(gaps) > 0:
+		return roll, errors.New(gaps[0].Detail)
+	case len(replies) == 0: // the cluster has no such node
+		return roll, fanout.ErrAbsent
 	}
 	return roll, nil
 }
 
-// sendTo sends the request to a node, which is nil if it isn't connected.
-func (q Question) sendTo(ctx context.Context, node Answer) ([]byte, error) {
-	if node == nil {
-		return nil, errors.New("the node isn't connected")
+func checkReply(reply []byte, maxBytes int) error {
+	switch {
+	case len(reply) > maxBytes:
+		return fanout.ErrTooLong
+	case !json.Valid(reply):
+		return fanout.ErrMalformed
 	}
-	timeout, maxBytes := q.limits()
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	reply, err := node(ctx, q.Request)
-	if err == nil && (len(reply) > maxBytes || !json.Valid(reply)) {
-		return nil, errors.New("the node's reply is too long or malformed")
-	}
-	return reply, err
+	return nil
 }

@@ -12,10 +12,12 @@ import (
 // Command counts the nodes' agents, drains a node, or rebalances.
 var Command = operator.Command[Request, Report]{Name: "t_balance", OnWorker: operator.Relayed}
 
-// The master sends a worker an Order, and gets its State.
-var protocol = fanout.Protocol{Feature: "balance", Command: Command.Name, NodeCommand: "t_agents"}
+// nodeCommand passes an Order from the master to a worker.
+var nodeCommand = operator.Command[Order, State]{Name: "t_agents"}
 
-// Request asks for the state of all connected nodes.
+var protocol = fanout.Protocol{Feature: "balance", Command: Command.Name, NodeCommand: nodeCommand.Name}
+
+// Request asks for the state of all nodes.
 type Request struct {
 	Node      string `json:"node,omitempty"`      // first drain or undrain this node
 	Drained   bool   `json:"drained,omitempty"`   // which of the two
@@ -26,7 +28,8 @@ type Request struct {
 
 // Report is the answer to a Request.
 type Report struct {
-	Nodes []State `json:"nodes"` // the master first
+	Nodes   []State      `json:"nodes"` // the connected ones, the master first
+	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
 	// Alone is why a worker reports only on itself.
 	Alone string `json:"alone,omitempty"`
 	// NoRecall is why the master doesn't bring agents back to a node that has lost them.
@@ -65,6 +68,15 @@ type State struct {
 
 // IsOpen reports whether the node is known to take agents.
 func (s State) IsOpen() bool { return s.Unsupported == "" && s.Unknown == "" && s.Closed == "" }
+
+// Gaps returns the nodes whose agents the report doesn't count.
+func (r Report) Gaps() []fanout.Gap {
+	gaps := r.Missing
+	for _, s := range r.Nodes {
+		gaps = fanout.WithFailure(gaps, s.Node, s.Unsupported+s.Unknown)
+	}
+	return gaps
+}
 
 // Find returns the state of the named node, and whether the report has it.
 func (r Report) Find(name string) (_ State, found bool) { return find(r.Nodes, name) }

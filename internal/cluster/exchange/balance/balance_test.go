@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
 	"testudo/internal/testkit/check"
@@ -114,7 +115,7 @@ func (m *model) change(f func()) {
 func newModel(t *testing.T, agents []int, configure func(*MasterConfig)) *model {
 	m := &model{t: t, route: leastConnections, ends: make([]*Worker, len(agents))}
 	node := func(i int) Node { return func(o Order) State { return m.apply(i, o) } }
-	cfg := MasterConfig{Name: "0", Node: node(0), Recalls: func() bool { return true }, Log: slog.New(slog.DiscardHandler)}
+	cfg := MasterConfig{Cluster: &fanout.Cluster{Self: "0"}, Node: node(0), Recalls: func() bool { return true }, Log: slog.New(slog.DiscardHandler)}
 	if configure != nil {
 		configure(&cfg)
 	}
@@ -130,7 +131,7 @@ func newModel(t *testing.T, agents []int, configure func(*MasterConfig)) *model 
 			if i == 1 {
 				e.SetIdentity(&identity.Peer{Name: name, Role: identity.Worker})
 			}
-			pairtest.Of(m.master.Offer)(e)
+			pairtest.Of(m.master.cfg.Cluster.Offer, m.master.Offer)(e)
 		}, pairtest.Of(m.ends[i].Offer))
 	}
 	var running sync.WaitGroup
@@ -320,13 +321,13 @@ func TestDrain_OtherPrograms(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, []int{0, 0}, func(c *MasterConfig) { c.HasHAProxy = true })
 		m.change(func() { m.nodes[1].Agents = -1 })
-		pairtest.Connect(t, "old", false, pairtest.Of(m.master.Offer), pairtest.Of())
-		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.master.Offer), pairtest.Of())
+		pairtest.Connect(t, "old", false, pairtest.Of(m.master.cfg.Cluster.Offer, m.master.Offer), pairtest.Of())
+		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.master.cfg.Cluster.Offer, m.master.Offer), pairtest.Of())
 		synctest.Wait()
 		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"node":"old","drained":true}`, "it runs an older Testudo")
 		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"node":"wazuh","drained":true}`, "it runs Wazuh")
 		wantRefusal(t, operator.Handle(Command, m.master.Handle), `{"rebalance":true}`, "HAProxy helper")
-		if r := ask(t, operator.Handle(Command, m.master.Handle), `{"node":"0","drained":true}`); r.Nodes[1].Unknown != "its counts are impossible" {
+		if r := ask(t, operator.Handle(Command, m.master.Handle), `{"node":"0","drained":true}`); r.Nodes[1].Unknown != "its answer is malformed: its counts are impossible" {
 			t.Errorf("%+v", r)
 		}
 	})
@@ -351,7 +352,7 @@ func FuzzHandle(f *testing.F) {
 	f.Add([]byte(`{"node":"m","drained":true,"force":true}`))
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		node := func(Order) State { return State{} }
-		master := NewMaster(MasterConfig{Name: "m", Node: node, Recalls: func() bool { return true }})
+		master := NewMaster(MasterConfig{Cluster: &fanout.Cluster{Self: "m"}, Node: node, Recalls: func() bool { return true }})
 		for _, h := range []handler{operator.Handle(Command, master.Handle), (&Worker{Name: "m", Node: node}).Handle} {
 			if answer, err := h(t.Context(), payload); err == nil && !json.Valid(answer) {
 				t.Errorf("answer %q", answer)

@@ -14,7 +14,6 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -23,7 +22,7 @@ const maxAgents = 1 << 24
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Name       string
+	Cluster    *fanout.Cluster
 	Node       Node
 	Recalls    func() bool // returns the setting auto_rebalance
 	HasHAProxy bool        // the HAProxy helper spreads the agents instead
@@ -33,7 +32,6 @@ type MasterConfig struct {
 // Master is the master's end of the exchange.
 type Master struct {
 	cfg      MasterConfig
-	calls    fanout.Master
 	draining sync.Mutex    // lets one request at a time decide on a drain
 	wake     chan struct{} // wakes Run
 
@@ -53,13 +51,14 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange. A restricted worker may drain and undrain only itself.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
+	protocol.Serve(mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		isForOtherNode := r.Node != "" && r.Node != s.Name()
 		if s.PeerIsRestricted() && (r.Rebalance || r.Stop || isForOtherNode) {
-			return Report{}, errcode.RunOnMaster(m.cfg.Name)
+			return Report{}, errcode.RunOnMaster(m.cfg.Cluster.Self)
 		}
 		return m.Handle(ctx, r)
 	}))
+	return nil
 }
 
 const byHAProxy = "the HAProxy helper spreads the agents, by HAProxy's weights"
@@ -79,7 +78,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 		return Report{}, err
 	}
 	report := Report{NoRecall: m.whyNoRecall(), Progress: m.currentProgress()} // first, so that the states are at least as new
-	report.Nodes = m.survey(ctx, nil)
+	report.Nodes, report.Missing = m.askAll(ctx, nil)
 	return report, nil
 }
 
@@ -122,34 +121,51 @@ func (s State) failure(drained bool) error {
 	case s.Node == "":
 		return errors.New("it has just disconnected")
 	case s.Unknown != "":
-		return fmt.Errorf("it doesn't answer: %s", s.Unknown)
+		return errors.New(s.Unknown)
 	case s.Drained != drained:
 		return errors.New(s.Closed)
 	}
 	return nil
 }
 
-// survey gives the nodes their orders, if any, and returns the states of all nodes.
+// survey is askAll for the master's own decisions, which concern only the connected nodes.
 func (m *Master) survey(ctx context.Context, orders map[string]Order) []State {
-	workers := m.calls.Workers()
-	states := make([]State, 1+len(workers))
-	var asking sync.WaitGroup
-	for i, name := range sorted.Keys(workers) {
-		asking.Go(func() {
-			var s State
-			if unsupported, unknown := protocol.Ask(ctx, workers[name], orders[name], &s); unsupported+unknown != "" {
-				s = State{Unsupported: unsupported, Unknown: unknown}
-			} else if min(s.Agents, s.Leaving, s.Had) < 0 || max(s.Agents, s.Leaving, s.Had) > maxAgents {
-				s = State{Unknown: "its counts are impossible"}
-			}
-			s.Node = name
-			states[1+i] = s
-		})
-	}
-	states[0] = m.cfg.Node(orders[m.cfg.Name])
-	states[0].Node = m.cfg.Name
-	asking.Wait()
+	states, _ := m.askAll(ctx, orders)
 	return states
+}
+
+// askAll gives the nodes their orders, if any. It returns a state for each connected node, also for
+// one that has a gap.
+func (m *Master) askAll(ctx context.Context, orders map[string]Order) ([]State, []fanout.Gap) {
+	cluster := m.cfg.Cluster
+	states, gaps := fanout.Ask(ctx, cluster, fanout.Question[State]{
+		Feature: protocol.Feature,
+		Own:     func(context.Context) (State, error) { return m.cfg.Node(orders[cluster.Self]), nil },
+		Worker: func(ctx context.Context, s *session.Session) (State, error) {
+			return askWorker(ctx, s, orders[s.Name()])
+		},
+	})
+	for _, gap := range gaps {
+		if gap.IsUnsupported() {
+			states[gap.Node] = State{Unsupported: gap.Detail}
+		} else if gap.Reason != fanout.Absent {
+			states[gap.Node] = State{Unknown: gap.Detail}
+		}
+	}
+	for name, s := range states {
+		s.Node = name
+		states[name] = s
+	}
+	return fanout.InOrder(cluster, states), gaps
+}
+
+func askWorker(ctx context.Context, worker *session.Session, order Order) (State, error) {
+	s, err := fanout.Call(ctx, worker, nodeCommand, order, fanout.MaxState)
+	isImpossible := min(s.Agents, s.Leaving, s.Had) < 0 || max(s.Agents, s.Leaving, s.Had) > maxAgents
+	if err == nil && isImpossible {
+		err = fmt.Errorf("%w: its counts are impossible", fanout.ErrMalformed)
+	}
+	return s, err
 }
 
 // request asks Run for a rebalancing, which follows the current one. If wanted is false, it

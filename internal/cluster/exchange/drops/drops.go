@@ -12,8 +12,10 @@ import (
 // Command has each node ask its busiest agents for their settings.
 var Command = operator.Command[Request, Survey]{Name: "t_lossy", OnWorker: operator.Relayed}
 
-// The master asks a worker for its Sample.
-var protocol = fanout.Protocol{Feature: "drops", Command: Command.Name, NodeCommand: "t_sample"}
+// nodeCommand asks a worker for its Sample.
+var nodeCommand = operator.Command[Request, Sample]{Name: "t_sample"}
+
+var protocol = fanout.Protocol{Feature: "drops", Command: Command.Name, NodeCommand: nodeCommand.Name}
 
 // reportCommand carries a Report from a worker to the master.
 const reportCommand = "t_dropped"
@@ -23,12 +25,12 @@ const SampleSize = 32
 
 // Request selects the nodes of a Survey.
 type Request struct {
-	Node string `json:"node,omitempty"` // "" for all connected nodes
+	Node string `json:"node,omitempty"` // "" for all nodes
 }
 
 // Survey is the answer to a Request.
 type Survey struct {
-	Nodes []Sample `json:"nodes"`
+	Nodes []Sample `json:"nodes"` // also the nodes with a gap, see Sample.Unknown
 }
 
 // Sample describes the settings of one node's busiest agents.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
@@ -80,7 +81,7 @@ func TestBook_IsBounded(t *testing.T) {
 func TestWorker_Report(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var atMaster, atWorker uint64
-		m := &Master{Book: newBook(t, nil, &atMaster)}
+		m := &Master{Cluster: new(fanout.Cluster), Book: newBook(t, nil, &atMaster)}
 		w := &Worker{Book: newBook(t, nil, &atWorker)}
 		if w.Report(t.Context(), fiveDrops) == nil {
 			t.Error("a report succeeds without a master")
@@ -106,7 +107,7 @@ func TestWorker_Report(t *testing.T) {
 func TestSurvey_SaysWhatItLacks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		always := func(s Sample) Sampler { return func(context.Context) Sample { return s } }
-		m := &Master{Name: "m", Sample: always(Sample{Connected: 90, Asked: 32, Answered: 30, Risks: make([]Risk, 12)})}
+		m := &Master{Cluster: &fanout.Cluster{Self: "m"}, Sample: always(Sample{Connected: 90, Asked: 32, Answered: 30, Risks: make([]Risk, 12)})}
 		risk := Risk{ID: "007", Name: "web", Rate: 50, Limit: 17}
 		w := &Worker{Name: "w", Sample: always(Sample{Connected: 1, Asked: 1, Answered: 1, Risks: []Risk{risk}})}
 		liar := &Worker{Sample: always(Sample{Answered: 1})}
@@ -115,7 +116,7 @@ func TestSurvey_SaysWhatItLacks(t *testing.T) {
 			"liar": pairtest.Of(liar.Offer),
 			"old":  pairtest.Of(),
 		} {
-			pairtest.Connect(t, name, false, pairtest.Of(m.Offer), end)
+			pairtest.Connect(t, name, false, pairtest.Of(m.Cluster.Offer, m.Offer), end)
 		}
 		synctest.Wait()
 		survey, err := w.Handle(t.Context(), Request{})

@@ -4,22 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
-	"sync"
 
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
-	"testudo/internal/platform/sorted"
 )
 
 // Master is the master's end of the exchange.
 type Master struct {
-	Name   string
-	Sample Sampler
-	Book   *Book
-
-	calls fanout.Master
+	Cluster *fanout.Cluster
+	Sample  Sampler
+	Book    *Book
 }
 
 // Offer implements member.Exchange.
@@ -31,40 +26,35 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		}
 		return []byte("Thanks"), m.Book.enter(ctx, s.Name(), r)
 	})
-	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, m.Handle))
+	protocol.Serve(mux, operator.Handle(Command, m.Handle))
+	return nil
 }
 
 // Report announces the new drops of one of the master's own agents.
-func (m *Master) Report(ctx context.Context, r Report) error { return m.Book.enter(ctx, m.Name, r) }
+func (m *Master) Report(ctx context.Context, r Report) error {
+	return m.Book.enter(ctx, m.Cluster.Self, r)
+}
 
 // Handle answers Command.
 func (m *Master) Handle(ctx context.Context, r Request) (Survey, error) {
-	workers := m.calls.Workers()
-	names := append([]string{m.Name}, sorted.Keys(workers)...)
-	names = slices.DeleteFunc(names, func(name string) bool { return r.Node != "" && name != r.Node })
-
-	samples := make([]Sample, len(names))
-	var asking sync.WaitGroup
-	for i, name := range names {
-		sample := m.Sample
-		if name != m.Name {
-			sample = samplerAt(workers[name])
-		}
-		asking.Go(func() { samples[i] = sample.of(ctx, name) })
+	samples, gaps := fanout.Ask(ctx, m.Cluster, fanout.Question[Sample]{
+		Feature: protocol.Feature,
+		Only:    fanout.Named(r.Node),
+		Own:     func(ctx context.Context) (Sample, error) { return m.Sample.of(ctx, m.Cluster.Self), nil },
+		Worker:  askWorker,
+	})
+	for _, gap := range gaps {
+		samples[gap.Node] = Sample{Node: gap.Node, Unknown: gap.Detail}
 	}
-	asking.Wait()
-	return Survey{Nodes: samples}, nil
+	return Survey{Nodes: fanout.InOrder(m.Cluster, samples)}, nil
 }
 
-func samplerAt(worker *session.Session) Sampler {
-	return func(ctx context.Context) (s Sample) {
-		unsupported, unknown := protocol.Ask(ctx, worker, Request{}, &s)
-		switch {
-		case unsupported+unknown != "":
-			return Sample{Unknown: unsupported + unknown}
-		case len(s.Risks) > s.Answered, s.Answered > s.Asked, s.Asked > min(s.Connected, SampleSize):
-			return Sample{Unknown: "its counts are impossible"}
-		}
-		return s
+func askWorker(ctx context.Context, worker *session.Session) (Sample, error) {
+	s, err := fanout.Call(ctx, worker, nodeCommand, Request{}, fanout.MaxState)
+	isImpossible := len(s.Risks) > s.Answered || s.Answered > s.Asked || s.Asked > min(s.Connected, SampleSize)
+	if err == nil && isImpossible {
+		err = fmt.Errorf("%w: its counts are impossible", fanout.ErrMalformed)
 	}
+	s.Node = worker.Name()
+	return s, err
 }

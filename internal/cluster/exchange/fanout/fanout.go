@@ -1,5 +1,6 @@
-// Package fanout carries the exchanges in which an operator's command reaches the master from
-// any node, and the master then asks its workers for their states. All messages are JSON.
+// Package fanout asks all nodes of a cluster (docs/internals/extensions.md#asking-all-nodes). An
+// operator's command reaches the master from any node. The master calls Ask, which returns an answer
+// or a Gap for each node that its Cluster expects. All messages are JSON.
 package fanout
 
 import (
@@ -7,12 +8,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"sync/atomic"
-	"time"
 
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
-	"testudo/internal/platform/logging"
 )
 
 const (
@@ -20,8 +19,6 @@ const (
 	MaxRequest = 1 << 10
 	// MaxState limits the bytes of a worker's state.
 	MaxState = 64 << 10
-	// stateTime is how long the master waits for a worker's state.
-	stateTime = 3 * time.Second
 	// maxRelayed is how many requests of one worker the master answers at a time.
 	maxRelayed = 8
 )
@@ -44,54 +41,11 @@ func Parse[R any](payload []byte) (request R, err error) {
 	return request, nil
 }
 
-// Ask sends a request to a worker, and decodes the reply into state. Otherwise it returns why the
-// worker doesn't know the exchange, or why it gave no state; state may then be partly set.
-func (p Protocol) Ask(ctx context.Context, s *session.Session, request, state any) (unsupported, unknown string) {
-	if unsupported = p.whyUnsupported(s); unsupported != "" {
-		return unsupported, ""
-	}
-	ctx, cancel := context.WithTimeout(ctx, stateTime)
-	defer cancel()
-	text, _ := json.Marshal(request) // can't fail
-	send := Sender(s, p.NodeCommand, MaxState)
-	answer, err := send(ctx, text)
-	if err == nil {
-		err = json.Unmarshal(answer, state)
-	}
-	if err != nil {
-		return "", logging.Quote(err.Error())
-	}
-	return "", ""
-}
-
-func (p Protocol) whyUnsupported(s *session.Session) string {
-	switch {
-	case !s.PeerIsTestudo():
-		return "it runs Wazuh"
-	case !s.PeerHas(p.Feature):
-		return "it runs an older Testudo"
-	}
-	return ""
-}
-
-// Master tracks the master's sessions. The zero value is ready to use.
-type Master struct {
-	workers Peers[session.Session]
-}
-
-// Offer does the work of member.Exchange. answer handles the commands that the worker passes on.
-func (m *Master) Offer(p Protocol, s *session.Session, mux *session.Mux, answer operator.Handler) func(context.Context) {
+// Serve offers the feature on the master. answer handles the commands that the worker passes on.
+func (p Protocol) Serve(mux *session.Mux, answer operator.Handler) {
 	mux.Offer(p.Feature)
 	HandleSlow(mux, p.Command, MaxRequest, answer)
-	return func(ctx context.Context) {
-		remove := m.workers.Add(s.Name(), s)
-		defer remove()
-		<-ctx.Done()
-	}
 }
-
-// Workers returns the sessions of the connected workers, by name.
-func (m *Master) Workers() map[string]*session.Session { return m.workers.All() }
 
 // Worker tracks a worker's session with its master. The zero value is ready to use.
 type Worker struct {
@@ -126,7 +80,7 @@ func (w *Worker) WhyAlone(p Protocol) string {
 	switch s := w.master.Load(); {
 	case s == nil:
 		return "it isn't connected to a master"
-	case p.whyUnsupported(s) != "":
+	case !s.PeerHas(p.Feature):
 		return "its master runs Wazuh or an older Testudo"
 	}
 	return ""

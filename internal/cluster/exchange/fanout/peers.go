@@ -1,13 +1,8 @@
 package fanout
 
 import (
-	"context"
-	"errors"
 	"maps"
 	"sync"
-
-	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/cluster/transport/session"
 )
 
 // Peers holds an exchange's state for each connected worker. The zero value is ready to use, and is
@@ -47,19 +42,4 @@ func (p *Peers[P]) All() map[string]*P {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return maps.Clone(p.byName)
-}
-
-// ErrTooLong means that a peer's answer exceeds its limit.
-var ErrTooLong = errors.New("its answer is too long")
-
-// Sender returns a handler that sends the named command to a peer. An answer of more than maxBytes
-// fails with ErrTooLong.
-func Sender(s *session.Session, name string, maxBytes int) operator.Handler {
-	return func(ctx context.Context, payload []byte) ([]byte, error) {
-		answer, err := s.Request(ctx, name, payload)
-		if len(answer) > maxBytes {
-			return nil, ErrTooLong
-		}
-		return answer, err
-	}
 }

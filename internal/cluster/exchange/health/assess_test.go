@@ -169,7 +169,7 @@ func TestRound_Duties(t *testing.T) {
 		world.members = append([]member.Member{{Name: "wazuh"}}, world.members...)
 		m := world.master()
 		w := worker(link{connected: time.Now()}, true, nil)
-		_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of(w.Offer))
 		synctest.Wait()
 		for _, want := range []Duty{{Rank: 1}, {Rank: 0}} { // the first round shows that the other worker can't report
 			m.Round(t.Context())
@@ -191,7 +191,7 @@ func TestRound_WorkerReportsAMuteMaster(t *testing.T) {
 		m := healthyWorld().master()
 		w := worker(link{connected: time.Now()}, true, nil)
 		m.cfg.Health = status.NewBoard()
-		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		pairtest.Connect(t, "w1", false, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of(w.Offer))
 		synctest.Wait()
 		for _, severity := range []Severity{Critical, Warning} {
 			m.cfg.Health.Raise(status.Declaration{Name: "ruleset-broken", Severity: severity, StopsAlerts: true}, "", "")
@@ -212,7 +212,7 @@ func TestRound_KnowsUptimes(t *testing.T) {
 		m.cfg.Health = status.NewBoard()
 		time.Sleep(time.Hour)
 		w.cfg.Health = status.NewBoard()
-		pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(w.Offer))
+		pairtest.Connect(t, "w1", false, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of(w.Offer))
 		time.Sleep(time.Second)
 		if got := m.Round(t.Context()).Uptimes; got["m"] != time.Hour+time.Second || got["w1"] != time.Second {
 			t.Errorf("the master has %v", got)

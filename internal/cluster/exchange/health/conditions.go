@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"sync"
 	"time"
 
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/status"
@@ -16,7 +16,9 @@ import (
 
 // For each Command, the master asks the workers concerned for their conditions
 // (docs/internals/health.md#messages).
-var protocol = fanout.Protocol{Feature: "conditions", Command: Command.Name, NodeCommand: "t_health"}
+var nodeCommand = operator.Command[conditionsRequest, workerConditions]{Name: "t_health"}
+
+var protocol = fanout.Protocol{Feature: "conditions", Command: Command.Name, NodeCommand: nodeCommand.Name}
 
 const (
 	// conditionsTime is how long the master waits for them. It is short, because commands such as
@@ -28,7 +30,7 @@ const (
 	maxConditions = 32
 )
 
-// conditionsRequest is the argument of protocol.NodeCommand. An older master sends null.
+// conditionsRequest is the argument of nodeCommand. An older master sends null.
 type conditionsRequest struct {
 	// Rank is set in the master's regular rounds; see Duty.Rank. Otherwise an operator asks, and the
 	// worker first repeats its checks.
@@ -37,7 +39,7 @@ type conditionsRequest struct {
 	Mute *muteness `json:"mute,omitempty"`
 }
 
-// workerConditions is a worker's reply to protocol.NodeCommand.
+// workerConditions is a worker's reply to nodeCommand.
 type workerConditions struct {
 	Worst    status.Conditions `json:"conditions"`
 	Total    int               `json:"total"`
@@ -46,7 +48,7 @@ type workerConditions struct {
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"`
 }
 
-// conditions answers protocol.NodeCommand with the problems in the worker's own report.
+// conditions answers nodeCommand with the problems in the worker's own report.
 func (w *Worker) conditions(payload []byte) ([]byte, error) {
 	request, err := fanout.Parse[conditionsRequest](payload)
 	if err != nil {
@@ -84,37 +86,49 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 // addWorkersConditions adds each connected worker's conditions to the report on it. It skips the
 // worker that asks, which adds its own report. requests is nil unless this is a regular round.
 func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, asker string, requests map[string]conditionsRequest) {
-	sessions := m.calls.Workers()
-	var asking sync.WaitGroup
-	for i := range reports {
-		r := &reports[i]
-		s := sessions[r.Node]
-		if s == nil || !s.PeerIsTestudo() || r.Node == asker || r.State != Well && r.State != Behind {
-			continue
+	wanted := map[string]*Report{}
+	for i, r := range reports {
+		isConnected := r.State == Well || r.State == Behind
+		if isConnected && r.Node != m.name && r.Node != asker {
+			wanted[r.Node] = &reports[i]
 		}
-		asking.Go(func() { askWorker(ctx, s, requests[r.Node], r) })
 	}
-	asking.Wait()
+	answers, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[workerConditions]{
+		Feature: protocol.Feature,
+		Timeout: conditionsTime + echoTime,
+		Only:    func(node string) bool { return wanted[node] != nil },
+		Worker: func(ctx context.Context, s *session.Session) (workerConditions, error) {
+			return askWorker(ctx, s, requests[s.Name()], wanted[s.Name()])
+		},
+	})
+	for node, c := range answers {
+		wanted[node].addOwnConditions(c)
+	}
+	for _, gap := range gaps {
+		if gap.Reason != fanout.Wazuh { // it has no conditions
+			wanted[gap.Node].add(Finding{
+				Severity: Note,
+				Text:     fmt.Sprintf("It hasn't reported its own problems: %s.", gap.Detail),
+				Remedy:   askThatNode,
+			})
+		}
+	}
 }
 
-// askWorker adds the conditions of the worker at s to r, or notes why they are missing.
-func askWorker(ctx context.Context, s *session.Session, request conditionsRequest, r *Report) {
-	const remedy = "Run 'testudo doctor' on that node."
+const askThatNode = "Run 'testudo doctor' on that node."
+
+// askWorker returns the conditions of the worker at s. If that fails, it sets r.Silent and r.Busy.
+func askWorker(ctx context.Context, s *session.Session, request conditionsRequest, r *Report) (workerConditions, error) {
 	asking, cancel := context.WithTimeout(ctx, conditionsTime)
 	defer cancel()
-	var c workerConditions
-	unsupported, unknown := protocol.Ask(asking, s, request, &c)
-	if unsupported != "" || unknown != "" {
-		r.Silent = unknown != ""
-		r.Busy = r.Silent && member.Responds(ctx, s, echoTime)
-		r.add(Finding{
-			Severity: Note,
-			Text:     fmt.Sprintf("It hasn't reported its own problems: %s.", unsupported+unknown),
-			Remedy:   remedy,
-		})
-		return
-	}
+	c, err := fanout.Call(asking, s, nodeCommand, request, fanout.MaxState)
+	r.Silent = err != nil
+	r.Busy = r.Silent && member.Responds(ctx, s, echoTime)
+	return c, err
+}
 
+// addOwnConditions adds the conditions that a worker has reported.
+func (r *Report) addOwnConditions(c workerConditions) {
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
 	r.DiskDays = c.DiskDays
@@ -122,7 +136,7 @@ func askWorker(ctx context.Context, s *session.Session, request conditionsReques
 	r.Abridged = c.Total > len(c.Worst)
 	r.addConditions(c.Worst, onNode(r.Node))
 	if r.Abridged {
-		r.add(Finding{Severity: Note, Text: fmt.Sprintf("It has %d conditions in all.", c.Total), Remedy: remedy})
+		r.add(Finding{Severity: Note, Text: fmt.Sprintf("It has %d conditions in all.", c.Total), Remedy: askThatNode})
 	}
 	*r = r.summarisedAsConnected()
 }

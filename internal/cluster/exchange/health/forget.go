@@ -57,7 +57,7 @@ func (m *Master) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 // ForgetNode revokes a node's identity, and deletes the master's records of the node.
 func (m *Master) ForgetNode(ctx context.Context, name string) (result ForgetResult, err error) {
 	result = ForgetResult{Node: name, Outcome: IsMaster}
-	if name == m.cfg.Name {
+	if name == m.name {
 		return result, nil
 	}
 	if m.cfg.Revoke != nil {

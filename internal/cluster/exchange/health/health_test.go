@@ -10,6 +10,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"
@@ -61,7 +62,7 @@ func healthyWorld() *world {
 
 func (w *world) master() *Master {
 	return NewMaster(MasterConfig{
-		Name: "m", Registry: func() Registry { return w }, Snapshot: w.snapshot, LeftOut: w.leftOut,
+		Cluster: &fanout.Cluster{Self: "m"}, Registry: func() Registry { return w }, Snapshot: w.snapshot, LeftOut: w.leftOut,
 		Health: w.health, Silence: 2 * time.Minute, Started: began,
 	})
 }

@@ -32,7 +32,7 @@ type Registry interface {
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Name       string
+	Cluster    *fanout.Cluster
 	Registry   func() Registry // returns the master's peers; called only once the node is running
 	Snapshot   func(member.Member) nodeinfo.Snapshot
 	LeftOut    func(worker string) (files []filesync.LeftOut, total int) // files that can't be sent to a worker; see filesync.Master.LeftOut
@@ -56,7 +56,7 @@ type MasterConfig struct {
 // Master answers Command and ForgetCommand on the master node.
 type Master struct {
 	cfg   MasterConfig
-	calls fanout.Master
+	name  string
 	unfit []string // the workers that couldn't have reported the master's loss in the last Round
 }
 
@@ -65,22 +65,23 @@ func NewMaster(cfg MasterConfig) *Master {
 	if cfg.Recheck == nil {
 		cfg.Recheck = func() {}
 	}
-	return &Master{cfg: cfg}
+	return &Master{cfg: cfg, name: cfg.Cluster.Self}
 }
 
 // Offer implements [member.Exchange]. It answers Command,
 // which workers forward on behalf of their local clients.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(roundsFeature)
-	return m.calls.Offer(protocol, s, mux, func(ctx context.Context, payload []byte) ([]byte, error) {
+	protocol.Serve(mux, func(ctx context.Context, payload []byte) ([]byte, error) {
 		return m.answer(ctx, payload, s.Name())
 	})
+	return nil
 }
 
 // Ask handles a Command request. It returns the report on the named node, or on all nodes
 // if the name is empty.
 func (m *Master) Ask(ctx context.Context, payload []byte) ([]byte, error) {
-	return m.answer(ctx, payload, m.cfg.Name)
+	return m.answer(ctx, payload, m.name)
 }
 
 func (m *Master) answer(ctx context.Context, payload []byte, asker string) ([]byte, error) {
@@ -92,7 +93,7 @@ func (m *Master) answer(ctx context.Context, payload []byte, asker string) ([]by
 }
 
 // Reports returns the reports on all nodes, with the workers' own problems.
-func (m *Master) Reports(ctx context.Context) []Report { return m.reports(ctx, "", m.cfg.Name) }
+func (m *Master) Reports(ctx context.Context) []Report { return m.reports(ctx, "", m.name) }
 
 func (m *Master) reports(ctx context.Context, name, asker string) (reports []Report) {
 	m.cfg.Recheck()
@@ -102,7 +103,7 @@ func (m *Master) reports(ctx context.Context, name, asker string) (reports []Rep
 		reports = []Report{m.Report(name)}
 	}
 	m.addWorkersConditions(ctx, reports, asker, nil)
-	return finishReports(m.cfg.Name, reports)
+	return finishReports(m.name, reports)
 }
 
 // All returns a report on every known node: first absent and refused nodes, then the
@@ -111,7 +112,7 @@ func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
 	members := r.Members()
 	present := append(make([]Report, 0, 1+len(members)), m.reportSelf(r))
-	seen := map[string]bool{m.cfg.Name: true}
+	seen := map[string]bool{m.name: true}
 	for _, w := range members {
 		seen[w.Name] = true
 		present = append(present, m.reportConnected(r, w))
@@ -133,7 +134,7 @@ func (m *Master) All() (reports []Report) {
 // Report returns the report on the named node.
 func (m *Master) Report(name string) Report {
 	r := m.cfg.Registry()
-	if name == m.cfg.Name {
+	if name == m.name {
 		return m.reportSelf(r)
 	}
 	for _, w := range r.Members() {
@@ -158,8 +159,8 @@ func (m *Master) Report(name string) Report {
 // first.
 func (m *Master) reportSelf(registry Registry) Report {
 	r := Report{
-		Node:    m.cfg.Name,
-		ToldBy:  m.cfg.Name,
+		Node:    m.name,
+		ToldBy:  m.name,
 		State:   Well,
 		Since:   optionalTime(m.cfg.Started),
 		Auth:    AuthOf(m.cfg.Identity.Has()),
@@ -173,9 +174,9 @@ func (m *Master) reportSelf(registry Registry) Report {
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	r.addComponents(m.cfg.Components)
-	r.Summary = fmt.Sprintf("%s is the master and is running.", m.cfg.Name)
+	r.Summary = fmt.Sprintf("%s is the master and is running.", m.name)
 	if r.State != Well {
-		r.Summary = fmt.Sprintf("%s is the master and is running, but has problems.", m.cfg.Name)
+		r.Summary = fmt.Sprintf("%s is the master and is running, but has problems.", m.name)
 	}
 	r = r.sorted()
 	lost := LostNodes(registry)
@@ -183,7 +184,7 @@ func (m *Master) reportSelf(registry Registry) Report {
 		return r
 	}
 	r.Findings = append(lost.Findings, r.Findings...)
-	r.Summary = fmt.Sprintf("%s is the master and is running, but %s.", m.cfg.Name, lost.summary)
+	r.Summary = fmt.Sprintf("%s is the master and is running, but %s.", m.name, lost.summary)
 	if r.State == Well {
 		r.State, r.Since = Behind, lost.Findings[0].Since
 	} else {
@@ -194,7 +195,7 @@ func (m *Master) reportSelf(registry Registry) Report {
 
 // reportDeparted reports on a worker that has disconnected.
 func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
-	r := Report{Node: d.Name, ToldBy: m.cfg.Name, State: Gone, Since: optionalTime(d.Ended)}
+	r := Report{Node: d.Name, ToldBy: m.name, State: Gone, Since: optionalTime(d.Ended)}
 	r.Summary = fmt.Sprintf("%s is no longer connected.", d.Name)
 	code, advice := codeAndAdvice(d.Fault)
 	f := Declared(NodeDown.As(Critical), Finding{
@@ -206,7 +207,7 @@ func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	})
 	if d.Ended.IsZero() {
 		f.Text = fmt.Sprintf("It belongs to the cluster, but has been absent at least since %s, when %s took over or started as the master.",
-			formatTime(m.cfg.Started), m.cfg.Name)
+			formatTime(m.cfg.Started), m.name)
 		f.Since = optionalTime(m.cfg.Started)
 	} else if d.BeforeStart {
 		f.Text = fmt.Sprintf("It hasn't connected since this master started. Its last recorded contact, from %s, was at %s.", d.Address, formatTime(d.Ended))
@@ -244,7 +245,7 @@ func refusalFinding(refusal member.Refusal) Finding {
 
 // reportRefused reports on a node whose connection attempts have all been rejected.
 func (m *Master) reportRefused(refusal member.Refusal) Report {
-	r := Report{Node: refusal.Name, ToldBy: m.cfg.Name, State: Refused, Since: optionalTime(refusal.Since)}
+	r := Report{Node: refusal.Name, ToldBy: m.name, State: Refused, Since: optionalTime(refusal.Since)}
 	r.Summary = fmt.Sprintf("%s tries to connect but is refused.", logging.Quote(refusal.Name))
 	r.add(refusalFinding(refusal))
 	return r.sorted()
@@ -278,14 +279,14 @@ func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 // reportUnknown reports on a node name that the master has never seen.
 func (m *Master) reportUnknown(registry Registry, name string) Report {
 	name = logging.Quote(name)
-	r := Report{Node: name, ToldBy: m.cfg.Name, State: Unknown}
-	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.cfg.Name)
+	r := Report{Node: name, ToldBy: m.name, State: Unknown}
+	r.Summary = fmt.Sprintf("No node called %s is known to %s.", name, m.name)
 	r.add(Finding{
 		Severity: Critical, Since: optionalTime(m.cfg.Started), Text: "No node with this name has contacted this master.",
 		Remedy: "Check that the name matches the node's <node_name> and that the node is running; run 'testudo doctor' on that node.",
 	})
 	m.addStrangers(&r, registry, "")
-	r.Known = []string{m.cfg.Name}
+	r.Known = []string{m.name}
 	for _, w := range registry.Members() {
 		r.Known = append(r.Known, w.Name)
 	}
@@ -297,7 +298,7 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 
 // reportConnected reports on a connected worker.
 func (m *Master) reportConnected(registry Registry, w member.Member) Report {
-	r := Report{Node: w.Name, ToldBy: m.cfg.Name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
+	r := Report{Node: w.Name, ToldBy: m.name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	s := m.cfg.Snapshot(w)
 	m.addSilence(&r, &s)
@@ -313,7 +314,7 @@ func (m *Master) reportConnected(registry Registry, w member.Member) Report {
 	if len(wrong) > 0 {
 		r.Findings = append(r.Findings, Finding{
 			Severity: Note, Text: fmt.Sprintf("The master has conditions that may affect it: %s.", strings.Join(wrong, ", ")),
-			Remedy: fmt.Sprintf("See 'testudo doctor %s'.", m.cfg.Name),
+			Remedy: fmt.Sprintf("See 'testudo doctor %s'.", m.name),
 		})
 	}
 	return r.summarisedAsConnected()

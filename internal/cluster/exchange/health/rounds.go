@@ -14,7 +14,7 @@ const RoundInterval = 2 * time.Second
 func (m *Master) Round(ctx context.Context) Assessment {
 	reports := m.All()
 	requests := m.assignDuties(reports)
-	m.addWorkersConditions(ctx, reports, m.cfg.Name, requests)
+	m.addWorkersConditions(ctx, reports, m.name, requests)
 
 	m.unfit = nil
 	for _, r := range reports {
@@ -22,14 +22,14 @@ func (m *Master) Round(ctx context.Context) Assessment {
 			m.unfit = append(m.unfit, r.Node)
 		}
 	}
-	a := Assess(finishReports(m.cfg.Name, reports))
-	a.Uptimes[m.cfg.Name] = m.cfg.Health.Age()
+	a := Assess(finishReports(m.name, reports))
+	a.Uptimes[m.name] = m.cfg.Health.Age()
 	return a
 }
 
 // Own returns the verdict on the master's own conditions.
 func (m *Master) Own() Assessment {
-	r := Report{Node: m.cfg.Name, ToldBy: m.cfg.Name, State: Well, Checked: true, Uptime: m.cfg.Health.Age()}
+	r := Report{Node: m.name, ToldBy: m.name, State: Well, Checked: true, Uptime: m.cfg.Health.Age()}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	return Assess([]Report{r})
 }
@@ -48,7 +48,7 @@ func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
 
 	for _, r := range reports {
 		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute}
-		isConnected := r.Node != m.cfg.Name && (r.State == Well || r.State == Behind)
+		isConnected := r.Node != m.name && (r.State == Well || r.State == Behind)
 		if !isConnected || slices.Contains(m.unfit, r.Node) {
 			continue
 		}
@@ -73,7 +73,7 @@ type muteness struct {
 func (m *Master) muteness() *muteness {
 	for _, c := range m.cfg.Health.All() {
 		if c.Severity == Critical && c.StopsAlerts {
-			return &muteness{Master: m.cfg.Name, Cause: c.Title}
+			return &muteness{Master: m.name, Cause: c.Title}
 		}
 	}
 	return nil

@@ -167,7 +167,7 @@ func TestMaster_AsksForConditions(t *testing.T) {
 			{silent, Well, finding{Note, "hasn't reported its own problems", 0, "", "on that node"}},
 			{older, Well, finding{Note, "it runs an older Testudo", 0, "", "on that node"}},
 		} {
-			_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.Offer), pairtest.Of(c.offer))
+			_, _, stop := pairtest.Connect(t, "w1", false, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of(c.offer))
 			synctest.Wait()
 			text, _ := m.Ask(t.Context(), []byte("w1"))
 			if r, err := Parse(text); err != nil || r[0].State != c.state || !c.want.in(r[0]) {

@@ -13,7 +13,6 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/sorted"
 )
 
 // settleTime is how long the master waits for its followers to settle.
@@ -29,7 +28,7 @@ type Settings interface {
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Name     string
+	Cluster  *fanout.Cluster
 	Node     Node
 	Replica  func() *replica.Replica // returns nil without an election
 	Settings Settings
@@ -39,7 +38,6 @@ type MasterConfig struct {
 type Master struct {
 	cfg        MasterConfig
 	restarting sync.Mutex // lets one request at a time decide on a restart
-	calls      fanout.Master
 }
 
 // NewMaster returns a Master without workers.
@@ -49,12 +47,13 @@ func NewMaster(cfg MasterConfig) *Master {
 
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return m.calls.Offer(protocol, s, mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
+	protocol.Serve(mux, operator.Handle(Command, func(ctx context.Context, r Request) (Report, error) {
 		if s.PeerIsRestricted() && r != (Request{}) {
-			return Report{}, errcode.RunOnMaster(m.cfg.Name)
+			return Report{}, errcode.RunOnMaster(m.cfg.Cluster.Self)
 		}
 		return m.Handle(ctx, r)
 	}))
+	return nil
 }
 
 // Handle answers Command.
@@ -66,18 +65,18 @@ func (m *Master) Handle(ctx context.Context, r Request) (Report, error) {
 		m.restarting.Lock()
 		defer m.restarting.Unlock()
 	}
-	workers := m.calls.Workers()
-	report, end := Report{Nodes: m.states(ctx, workers)}, time.Now().Add(settleTime)
+	report := m.askAll(ctx)
+	end := time.Now().Add(settleTime)
 	isBehind := func(s State) bool { return s.Behind != "" }
 	for r.Settle && slices.ContainsFunc(report.Nodes, isBehind) && time.Now().Before(end) && lifecycle.Sleep(ctx, settleStep) {
-		report.Nodes = m.states(ctx, workers)
+		report = m.askAll(ctx)
 	}
 	if r.Settle {
 		m.describeElection(ctx, &report)
 	}
 	hasRestarted := func(s State) bool { return s.Node == r.Restart && r.Run != "" && s.Run != "" && s.Run != r.Run }
 	if r.Restart != "" && !slices.ContainsFunc(report.Nodes, hasRestarted) {
-		report.Wait = m.restart(ctx, r.Restart, workers[r.Restart], report.Nodes)
+		report.Wait = m.restart(ctx, r.Restart, report.Nodes)
 	}
 	return report, nil
 }
@@ -99,44 +98,53 @@ func (m *Master) describeElection(ctx context.Context, report *Report) {
 	}
 }
 
-// states returns the state of the master and of each worker.
-func (m *Master) states(ctx context.Context, workers map[string]*session.Session) []State {
-	states, publishes := make([]State, 1+len(workers)), m.cfg.Settings.Publishes()
-	var asking sync.WaitGroup
-	for i, name := range sorted.Keys(workers) {
-		asking.Go(func() {
-			s := ask(ctx, workers[name], Request{})
-			s.Behind = ""
-			s.Arriving = false
-			if s.Run != "" && !s.Own {
-				s.Behind, s.Arriving = m.cfg.Settings.Behind(name, s.Edition)
-			}
-			s.Own, s.Edition = s.Own && publishes, ""
-			states[1+i] = s
-		})
+// askAll returns a report with a state for each connected node, also for one that has a gap.
+func (m *Master) askAll(ctx context.Context) Report {
+	states, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[State]{
+		Feature: protocol.Feature,
+		Own:     m.ownState,
+		Worker:  m.workerState,
+	})
+	for _, gap := range gaps {
+		if gap.IsUnsupported() {
+			states[gap.Node] = State{Node: gap.Node, Unsupported: gap.Detail}
+		} else if gap.Reason != fanout.Absent {
+			states[gap.Node] = State{Node: gap.Node, Unknown: gap.Detail}
+		}
 	}
-	states[0] = m.cfg.Node.State()
-	states[0].Node = m.cfg.Name
+	return Report{Nodes: fanout.InOrder(m.cfg.Cluster, states), Missing: gaps}
+}
+
+func (m *Master) ownState(context.Context) (State, error) {
+	s := m.cfg.Node.State()
+	s.Node = m.cfg.Cluster.Self
 	if m.cfg.Settings.Applies() {
-		states[0].Unread = nil
+		s.Unread = nil
 	}
-	asking.Wait()
-	return states
+	return s, nil
 }
 
-// ask sends a request to a worker, and returns its state.
-func ask(ctx context.Context, s *session.Session, r Request) (state State) {
-	if unsupported, unknown := protocol.Ask(ctx, s, r, &state); unsupported+unknown != "" {
-		state = State{Unsupported: unsupported, Unknown: unknown}
+func (m *Master) workerState(ctx context.Context, worker *session.Session) (State, error) {
+	s, err := fanout.Call(ctx, worker, nodeCommand, Request{}, fanout.MaxState)
+	if err != nil {
+		return State{}, err
 	}
-	state.Node = s.Name()
-	return state
+	s.Node = worker.Name()
+	s.Behind = ""
+	s.Arriving = false
+	if s.Run != "" && !s.Own {
+		s.Behind, s.Arriving = m.cfg.Settings.Behind(s.Node, s.Edition)
+	}
+	s.Own = s.Own && m.cfg.Settings.Publishes()
+	s.Edition = ""
+	return s, nil
 }
 
-// restart restarts a node, or returns why the restart has to wait. worker is nil for the master.
-func (m *Master) restart(ctx context.Context, name string, worker *session.Session, nodes []State) (wait string) {
-	if worker == nil && name != m.cfg.Name {
-		return "it isn't connected"
+// restart restarts a node, or returns why the restart has to wait.
+func (m *Master) restart(ctx context.Context, name string, nodes []State) (wait string) {
+	isOwn := name == m.cfg.Cluster.Self
+	if !isOwn && m.cfg.Cluster.Session(name) == nil {
+		return fanout.ErrAbsent.Error()
 	}
 	if i := slices.IndexFunc(nodes, func(s State) bool { return s.Restarting }); i >= 0 {
 		return nodes[i].Node + " is restarting"
@@ -146,18 +154,33 @@ func (m *Master) restart(ctx context.Context, name string, worker *session.Sessi
 		if wait := keepsMajority(members, name); wait != "" {
 			return wait
 		}
-		if worker == nil && slices.ContainsFunc(members, func(o replica.Member) bool { return o.Name != name && !o.Witness }) {
+		if isOwn && slices.ContainsFunc(members, func(o replica.Member) bool { return o.Name != name && !o.Witness }) {
 			if err := own.Transfer(ctx, ""); err != nil && ctx.Err() == nil { // ctx ends with the role
 				return "it can't hand over: " + err.Error()
 			}
 			return "it hands over first"
 		}
 	}
-	if worker == nil {
+	if isOwn {
 		m.cfg.Node.Restart()
 		return ""
 	}
-	return ask(ctx, worker, Request{Restart: name}).Unknown
+	return m.restartWorker(ctx, name)
+}
+
+// restartWorker tells a worker to restart. It returns "" or why the worker hasn't confirmed that.
+func (m *Master) restartWorker(ctx context.Context, name string) (wait string) {
+	_, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[State]{
+		Feature: protocol.Feature,
+		Only:    fanout.Named(name),
+		Worker: func(ctx context.Context, s *session.Session) (State, error) {
+			return fanout.Call(ctx, s, nodeCommand, Request{Restart: name}, fanout.MaxState)
+		},
+	})
+	if len(gaps) > 0 {
+		return gaps[0].Detail
+	}
+	return ""
 }
 
 // keepsMajority returns "" if the election works without the named node, and otherwise the reason

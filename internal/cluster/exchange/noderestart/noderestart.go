@@ -14,10 +14,12 @@ import (
 // Command reports which nodes need a restart, or restarts one.
 var Command = operator.Command[Request, Report]{Name: "t_restart", OnWorker: operator.Relayed}
 
-// The master sends a worker a Request, and gets its State.
-var protocol = fanout.Protocol{Feature: "restart", Command: Command.Name, NodeCommand: "t_node"}
+// nodeCommand passes a Request from the master to a worker.
+var nodeCommand = operator.Command[Request, State]{Name: "t_node"}
 
-// Request asks for the state of all connected nodes.
+var protocol = fanout.Protocol{Feature: "restart", Command: Command.Name, NodeCommand: nodeCommand.Name}
+
+// Request asks for the state of all nodes.
 type Request struct {
 	Restart string `json:"restart,omitempty"` // also restart this node
 	Run     string `json:"run,omitempty"`     // but only while it has this State.Run, so that the request can be repeated
@@ -28,13 +30,23 @@ type Request struct {
 
 // Report is the answer to a Request.
 type Report struct {
-	Nodes []State `json:"nodes"`           // the master first
-	Wait  string  `json:"wait,omitempty"`  // why the restart hasn't begun; a later request may succeed
-	Local bool    `json:"local,omitempty"` // the node has understood Request.Local
+	Nodes   []State      `json:"nodes"` // the connected ones, the master first
+	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
+	Wait    string       `json:"wait,omitempty"`  // why the restart hasn't begun; a later request may succeed
+	Local   bool         `json:"local,omitempty"` // the node has understood Request.Local
 
 	// Only the answer to Request.Settle has these.
 	Blocked   map[string]string `json:"blocked,omitempty"` // voters that can't restart now, with the reason
 	Witnesses []string          `json:"witnesses,omitempty"`
+}
+
+// Gaps returns the nodes whose state the report lacks.
+func (r Report) Gaps() []fanout.Gap {
+	gaps := r.Missing
+	for _, s := range r.Nodes {
+		gaps = fanout.WithFailure(gaps, s.Node, s.Unsupported+s.Unknown)
+	}
+	return gaps
 }
 
 // State says whether a node runs with its current settings.

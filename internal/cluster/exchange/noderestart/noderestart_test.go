@@ -38,7 +38,7 @@ func (fakeSettings) Behind(_, edition string) (string, bool) { return "it has " 
 
 func newMaster(own Node) *Master {
 	return NewMaster(MasterConfig{
-		Name: "m", Node: own, Replica: func() *replica.Replica { return nil },
+		Cluster: &fanout.Cluster{Self: "m"}, Node: own, Replica: func() *replica.Replica { return nil },
 		Settings: fakeSettings{},
 	})
 }
@@ -48,7 +48,7 @@ func connect(t *testing.T, m *Master, name string, role identity.Role, node Node
 	w := &Worker{Node: node, FollowState: func() (bool, string) { return true, "e1" }}
 	pairtest.Connect(t, name, false, func(e *pairtest.End) {
 		e.SetIdentity(&identity.Peer{Name: name, Role: role})
-		pairtest.Of(m.Offer)(e)
+		pairtest.Of(m.cfg.Cluster.Offer, m.Offer)(e)
 	}, pairtest.Of(w.Offer, relay.Offer))
 	synctest.Wait()
 	return relay.Handler(Command.Name)
@@ -67,8 +67,8 @@ func TestMaster_ReportsEveryNode(t *testing.T) {
 		m := newMaster(new(fakeNode))
 		w := connect(t, m, "a", identity.Worker, &fakeNode{state: State{Node: "m", Run: "r", NeedsRestart: []string{"log.format"}}})
 		connect(t, m, "b", identity.Worker, &fakeNode{state: State{Failure: strings.Repeat("x", fanout.MaxState)}})
-		pairtest.Connect(t, "old", false, pairtest.Of(m.Offer), pairtest.Of())
-		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.Offer), pairtest.Of())
+		pairtest.Connect(t, "old", false, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of())
+		pairtest.Connect(t, "wazuh", true, pairtest.Of(m.cfg.Cluster.Offer, m.Offer), pairtest.Of())
 		synctest.Wait()
 		got, _ := json.Marshal(report(t, w, `{}`).Nodes)
 		const want = `[{"node":"m"},{"node":"a","run":"r","needs_restart":["log.format"],"behind":"it has e1","arriving":true},{"node":"b","unknown":"its answer is too long"},` +
@@ -102,7 +102,7 @@ func TestMaster_HasUnreadFilesUnlessItAppliesThem(t *testing.T) {
 	for _, applies := range []bool{true, false} {
 		m := newMaster(&fakeNode{state: State{Unread: []string{"etc/ossec.conf"}}})
 		m.cfg.Settings = fakeSettings{applies}
-		if own := m.states(t.Context(), nil)[0]; own.IsDue() == applies {
+		if own := m.askAll(t.Context()).Nodes[0]; own.IsDue() == applies {
 			t.Errorf("it applies them: %t; state %+v", applies, own)
 		}
 	}

@@ -100,6 +100,17 @@ func (m *Master) Absent() []Departure {
 	return list
 }
 
+// Known returns the names of the connected and the absent workers. It misses no worker that connects
+// or leaves meanwhile, but may name it twice.
+func (m *Master) Known() []string {
+	m.members.mu.Lock()
+	defer m.members.mu.Unlock()
+	m.history.mu.Lock()
+	defer m.history.mu.Unlock()
+	names := slices.Collect(maps.Keys(m.members.byName))
+	return slices.AppendSeq(names, maps.Keys(m.history.departed))
+}
+
 // departures returns a copy of the table of disconnected workers.
 func (m *history) departures() map[string]Departure {
 	m.mu.Lock()
