@@ -14,19 +14,16 @@ import (
 func (r Report) Election() *health.Election { return health.DescribeElection(r.Replica) }
 
 // readiness implements replica.Config.Readiness.
-func (c *Controller) readiness() (notReady string, workers []string) {
+func (c *Controller) readiness() (notReady string) {
 	if !c.running.Load() {
-		return "it is starting", nil
-	}
-	for _, m := range c.cfg.Workers() {
-		workers = append(workers, m.Name)
+		return "it is starting"
 	}
 	for _, raised := range c.cfg.Health.All() {
 		if raised.Severity == status.Critical || raised.Name == storesFailing.Name {
-			return strings.TrimSuffix(raised.Detail, "."), workers
+			return strings.TrimSuffix(raised.Detail, ".")
 		}
 	}
-	return c.cfg.NotReady(), workers
+	return c.cfg.NotReady()
 }
 
 // ListenAddress returns the address on which a master or a master-eligible node listens.

@@ -45,11 +45,11 @@ func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 	own, err := replica.Open(replica.Config{
 		Dir: t.TempDir(), Cluster: "wazuh", Name: name, Address: name + ":1516", Seeds: []string{"a:1516", "b:1516", "c:1516"},
 		MayFound: name == "a", Net: port, NoSync: true,
-		Readiness: func() (string, []string) {
+		Readiness: func() string {
 			if broken.Load() {
-				return "it is broken", nil
+				return "it is broken"
 			}
-			return "", nil
+			return ""
 		},
 	})
 	check.Must(t, err)

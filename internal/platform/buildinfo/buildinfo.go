@@ -14,6 +14,8 @@ const (
 	Release = "0.5"
 	// PreviousRelease is the oldest release whose nodes can be in a cluster with this one.
 	PreviousRelease = "0.4"
+	// Outdated describes all releases before PreviousRelease, in messages.
+	Outdated = "a Testudo release before " + PreviousRelease
 )
 
 // release is the version of a packaged build. packaging/build sets it with a linker

@@ -56,28 +56,21 @@ func TestAnUnsavedListStillWorks(t *testing.T) {
 	})
 }
 
-func TestOlderWorkersNoticeNothing(t *testing.T) {
-	for name, features := range map[string]string{"Wazuh": "", "older Testudo": `{"features":["push","calls"]}`} {
-		t.Run(name, func(t *testing.T) {
-			inWorld(t, func(w *world) {
-				w.open("a")
-				a := w.elect(1, "a")
-				conn, err := w.dial(w.Context(), "a:1516")
-				check.Must(w, err)
-				old := peertest.New(w.T, conn)
-				old.OK("hello", "old wazuh worker 4.7.5")
-				if features != "" {
-					old.OK("testudo", features)
-				}
-				a.Set(three[:1])
-				synctest.Wait()
-				if err := a.Invite(w.Context(), "old", "old:1516"); err == nil || !strings.Contains(err.Error(), "upgrade it first") {
-					w.Errorf("Invite: %v", err)
-				}
-				old.Quiet(time.Minute)
-			})
-		})
-	}
+func TestWazuhWorkersNoticeNothing(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.open("a")
+		a := w.elect(1, "a")
+		conn, err := w.dial(w.Context(), "a:1516")
+		check.Must(w, err)
+		old := peertest.New(w.T, conn)
+		old.OK("hello", "old wazuh worker 4.7.5")
+		a.Set(three[:1])
+		synctest.Wait()
+		if err := a.Invite(w.Context(), "old", "old:1516"); err == nil || !strings.Contains(err.Error(), "it runs Wazuh") {
+			w.Errorf("Invite: %v", err)
+		}
+		old.Quiet(time.Minute)
+	})
 }
 
 func TestInvite(t *testing.T) {

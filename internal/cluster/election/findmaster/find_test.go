@@ -197,7 +197,7 @@ func TestARestoredClusterHasALowerTerm(t *testing.T) {
 
 func TestWithoutAListNothingIsProbed(t *testing.T) {
 	for name, announcer := range map[string]func() *Announcer{
-		"older master":            func() *Announcer { return nil },
+		"Wazuh master":            func() *Announcer { return nil },
 		"master without failover": NewAnnouncer,
 	} {
 		t.Run(name, func(t *testing.T) {

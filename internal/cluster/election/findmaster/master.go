@@ -148,7 +148,7 @@ func (a *Announcer) invitee(ctx context.Context, worker string) (*session.Sessio
 	case s == nil:
 		return nil, nil, errors.New("it isn't connected; start it, or check its name with 'testudo ctl nodes'")
 	case !s.PeerHas(feature):
-		return nil, nil, errors.New("it runs Wazuh or an older Testudo; upgrade it first")
+		return nil, nil, errors.New("it runs Wazuh; move it to Testudo first")
 	}
 	return s, list, nil
 }

@@ -104,7 +104,7 @@ func (w *world) open(names ...string) {
 	}
 }
 
-// serve runs a master on l. With a nil announcer, it acts as an older Testudo that sends no
+// serve runs a master on l. With a nil announcer, it acts as a Wazuh master that sends no
 // list of masters.
 func (w *world) serve(name string, l net.Listener, announcer *Announcer) *node {
 	n := w.nodes[name]

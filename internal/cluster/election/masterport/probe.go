@@ -93,7 +93,7 @@ func ProbeFull(ctx, life context.Context, dial DialFunc, address, cluster string
 		if err == nil {
 			_, err = io.ReadFull(conn, padding)
 		}
-		return isTimeout(err) // an older release closes the connection
+		return isTimeout(err) // a closed connection has lost no packet
 	})
 }
 

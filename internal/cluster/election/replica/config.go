@@ -54,9 +54,8 @@ type Config struct {
 	// including this node, must first answer that they have no state either.
 	MayFound bool
 
-	// Readiness, if set, returns why the node can't do its work, or "". On the master it
-	// also returns the names of the connected workers. It may call Replica.Status.
-	Readiness func() (notReady string, workers []string)
+	// Readiness, if set, returns why the node can't do its work, or "". It may call Replica.Status.
+	Readiness func() (notReady string)
 
 	// Feed receives the changes of the tables; see ledger.Observer. It may be nil.
 	Feed *ledger.Feed

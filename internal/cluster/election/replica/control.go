@@ -37,7 +37,7 @@ type controlRequest struct {
 	Op      string
 	Name    string
 	Node    report
-	Inline  bool // opExport may answer with the tables themselves
+	Inline  bool // set with opExport, so that Testudo 0.4 too answers with the tables themselves
 }
 
 type controlResponse struct {
@@ -99,16 +99,19 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	defer cancel()
 	var response controlResponse
 	var err error
-	if request.Op == opExport {
-		response, err = r.exportTables(ctx, request.Inline)
-	} else {
+	switch {
+	case request.Node.outdated && request.Op != opReport:
+		err = errOutdated
+	case request.Op == opExport:
+		response, err = r.exportTables(ctx)
+	default:
 		err = r.execute(ctx, request)
 	}
 	response.Node = r.fullReport()
 	if err != nil {
 		response.Error = err.Error()
 		response.NotLeader = errors.Is(err, ledger.ErrDeposed)
-		response.Pending = request.Op == opMember
+		response.Pending = request.Op == opMember && !request.Node.outdated
 		response.Removed = errors.Is(err, errRemoved)
 	}
 	return response

@@ -55,7 +55,7 @@ func (l lineage) next() lineage {
 	if !l.exists() {
 		l.Origin = randomText()
 	}
-	// The tilde sorts after the purely random tokens of earlier releases.
+	// The tilde sorts after the purely random tokens of Testudo 0.2.
 	return lineage{Origin: l.Origin, Number: l.Number + 1, Token: fmt.Sprintf("~%016x%s", time.Now().UnixMilli(), randomText())}
 }
 

@@ -154,11 +154,16 @@ func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers)
 	case leads:
 		return ""
 	}
-	if address := leaderAddress(id, a); address != "" {
-		if address == r.cfg.Address {
-			return "" // the other nodes haven't noticed yet that this node has restarted
-		}
-		return textOf(r.join(ctx, id, address))
+	leader := leaderAddress(id, a)
+	if leader == r.cfg.Address {
+		return "" // the other nodes haven't noticed yet that this node has restarted
+	}
+	master, hasAnswered := a.reports[leader]
+	if err := a.checkReleases(); err != nil && (master.outdated || !hasAnswered) {
+		return err.Error()
+	}
+	if leader != "" {
+		return textOf(r.join(ctx, id, leader))
 	}
 	for address, peer := range a.reports {
 		if id.Lineage.exists() && peer.Leader != "" && peer.Lineage.Origin != id.Lineage.Origin {

@@ -84,7 +84,7 @@ func (p report) hasNewerLog(than report) bool {
 }
 
 // hasUnreadLog reports whether p is a member, and so has a log, but doesn't report its last
-// index. A node of an earlier release omits the index while its raft is stopped.
+// index, because it can't read that log.
 func (p report) hasUnreadLog() bool {
 	return p.LastIndex == 0 && (p.Suspended || p.State != StateJoining && p.State != StateRemoved)
 }
@@ -115,6 +115,9 @@ func (r *Replica) Promote(ctx context.Context, expected ...string) error {
 	a, err := r.askWithoutMaster(ctx)
 	if err != nil {
 		return err
+	}
+	if err := a.checkReleases(); err != nil {
+		return fmt.Errorf("%w, or stop it to do without its log", err)
 	}
 	s, self := a.survivors(id.Lineage), r.report()
 	if id.Lineage.exists() && s.lineage != id.Lineage {
@@ -208,14 +211,14 @@ func (in *instance) loggedTables() (*tables, error) {
 }
 
 // exportTables answers with the result of loggedTables. Tables that don't fit into a
-// message, or that an earlier release asks for, go through the content store.
-func (r *Replica) exportTables(ctx context.Context, inline bool) (controlResponse, error) {
+// message go through the content store.
+func (r *Replica) exportTables(ctx context.Context) (controlResponse, error) {
 	t, err := r.loggedTables(ctx)
 	if err != nil {
 		return controlResponse{}, err
 	}
 	size, d := t.measure()
-	if inline && size <= ledger.MaxCommit {
+	if size <= ledger.MaxCommit {
 		encoded := bytes.NewBuffer(make([]byte, 0, size))
 		err := t.write(encoded)
 		return controlResponse{Inline: encoded.Bytes()}, err

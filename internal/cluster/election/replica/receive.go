@@ -19,6 +19,9 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 	if in == nil || in.ctx.Err() != nil || request.To != in.id.serverID() || request.Lineage != in.id.Lineage {
 		return raftResponse{Error: "this member isn't running here"}
 	}
+	if r.isOutdated(request.sender()) {
+		return raftResponse{Error: errOutdated.Error()}
+	}
 	r.timeout.notePeer(request.Timeout)
 	defer func() { response.Timeout, response.Fitness = r.timeout.requested(false), *r.fitness.Load() }()
 	switch {
@@ -30,8 +33,6 @@ func (r *Replica) answerRaft(_ context.Context, request *raftRequest, body io.Re
 		}
 		in.fitAppend(request.Append)
 		return in.deliver(request.Append, nil)
-	case request.Vote != nil && in.isImpostor(request.Vote.RPCHeader), request.PreVote != nil && in.isImpostor(request.PreVote.RPCHeader):
-		return raftResponse{Error: "the member with this ID has another address"}
 	case request.Vote != nil:
 		return in.deliver(request.Vote, nil)
 	case request.PreVote != nil:

@@ -54,6 +54,7 @@ type Replica struct {
 	seeds       []string
 	located     []string          // the addresses given to Locate
 	moved       map[string]string // the addresses of suspended and moved members and of a twin, by name
+	outdated    map[string]bool   // the members of an outdated release, by name
 	swapped     routes            // set from a swap of addresses until raft's configuration has them
 	answers     answers           // results of the last polling round
 	joinProblem string
@@ -94,6 +95,7 @@ func Open(cfg Config) (*Replica, error) {
 	r := &Replica{
 		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl), process: randomText(), moved: map[string]string{},
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
+		outdated: map[string]bool{},
 	}
 	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
 	r.SetFitness(Fitness{})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"testudo/internal/platform/buildinfo"
 )
 
 // report is a node's state, as it sends it to the other nodes.
@@ -18,12 +20,13 @@ type report struct {
 	State    State
 	Problem  string
 
-	// A node of an earlier release leaves these empty. Only fullReport sets the last three.
+	Release  string // the node's Testudo release, from 0.5 on
+	outdated bool   // set by the receiver; see streamHead.markOutdated
+
 	Process   string
-	Suspended bool // see standing
-	NotReady  string
-	Workers   []string
-	Marks     marks
+	Suspended bool   // see standing
+	NotReady  string // set only by fullReport
+	Marks     marks  // set only by fullReport
 
 	// Seat is the member whose log the node has, if it is suspended only for its new address.
 	Seat raft.ServerID
@@ -49,6 +52,7 @@ func (r *Replica) report() report {
 		State:    stateOf(id, in),
 		Now:      time.Now(),
 		MayFound: r.cfg.MayFound && !id.Witness && !id.Removed && len(id.Former) == 0,
+		Release:  buildinfo.Release,
 		Process:  r.process,
 		Term:     end.term,
 		Found:    polled.newAddresses(id),
@@ -91,7 +95,7 @@ func (r *Replica) fullReport() report {
 		self.Marks = in.marks()
 	}
 	if r.cfg.Readiness != nil {
-		self.NotReady, self.Workers = r.cfg.Readiness()
+		self.NotReady = r.cfg.Readiness()
 	}
 	return self
 }
@@ -144,7 +148,7 @@ func (r *Replica) Changed() <-chan struct{} {
 func (r *Replica) status(a answers) Status {
 	id, in := r.current()
 	self := r.report()
-	self.NotReady, self.Workers = a.own.NotReady, a.own.Workers
+	self.NotReady = a.own.NotReady
 	s := Status{
 		Name: id.Name, State: self.State, Lineage: self.Lineage.Number, Term: self.Term,
 		Problem: self.Problem, Removed: id.Removed, Suspended: self.Suspended, Members: describeMembers(id, in, self, a),
@@ -175,16 +179,13 @@ func (r *Replica) status(a answers) Status {
 // whyNotReady returns why the member s, which has answered with peer, can't do its work.
 // master is the master's report, if there is one.
 func whyNotReady(s server, peer, master report) string {
-	hasMaster, isOlder := master.State == StateMaster, peer.Process == ""
 	switch {
 	case peer.NotReady != "":
 		return peer.NotReady
 	case peer.ID != s.ID || peer.State == StateJoining:
 		return "it hasn't copied the replicated state yet"
-	case hasMaster && peer.Leader == "":
+	case master.State == StateMaster && peer.Leader == "":
 		return "it doesn't hear the master"
-	case isOlder && hasMaster && master.Process != "" && !isWitness(s.ID) && !slices.Contains(master.Workers, s.name()):
-		return "it isn't connected to the master"
 	}
 	return ""
 }
@@ -227,13 +228,16 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 			if peer.Lineage.exists() && peer.Lineage.Origin != id.Lineage.Origin {
 				m.Problem = "it belongs to a cluster that was founded separately"
 			}
+			if peer.outdated {
+				m.Problem = "it " + outdatedProblem
+			}
 		}
 		if leader.ID == s.ID {
 			m.Reachable = true
 		}
 		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests
 			f := in.transport.follower(s.ID, l.term)
-			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && peer.Problem != ""
+			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && (peer.Problem != "" || peer.outdated)
 			if !f.contact.IsZero() {
 				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)
 			}

@@ -113,6 +113,7 @@ func (r *Replica) checkReport(peer report, asked string) {
 	if !id.Lineage.exists() || peer.Process == r.process {
 		return
 	}
+	r.noteRelease(peer)
 	members, self := membersOf(id, in), r.report()
 	own, _ := findServer(members, withID(id.serverID()))
 	// Both twins may be masters, because the only member of a cluster goes on after a move.
@@ -229,11 +230,4 @@ func (l *leadership) stayAwake() {
 			l.awake.Store(&now)
 		}
 	}
-}
-
-// isImpostor reports whether a request for a vote comes from another address than that of
-// the member with its ID. Only a clone of an earlier release sends one.
-func (in *instance) isImpostor(from raft.RPCHeader) bool {
-	s, known := findServer(in.servers(), withID(raft.ServerID(from.ID)))
-	return known && in.r.route(s.ID, s.Address) != string(from.Addr)
 }

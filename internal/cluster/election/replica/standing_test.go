@@ -183,7 +183,7 @@ func TestPromote_RefusesIfASurvivorFallsSilent(t *testing.T) {
 	})
 }
 
-func TestPromote_RefusesAnOlderNodeThatReportsNoLog(t *testing.T) {
+func TestPromote_RefusesAMemberThatReportsNoLog(t *testing.T) {
 	formed(t, two, func(t *testing.T, c *cluster) {
 		id, _ := c.nodes["a"].current()
 		c.kill("a")
@@ -235,7 +235,7 @@ func TestStalledMaster_IsNotHeldUpByADeadMember(t *testing.T) {
 func TestLineage_LaterPromotionWins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		first := lineage{}.next()
-		earlier := lineage{Origin: first.Origin, Number: 2, Token: "zzzzzzzzzzzz"} // of an earlier release
+		earlier := lineage{Origin: first.Origin, Number: 2, Token: "zzzzzzzzzzzz"} // of Testudo 0.2
 		for range 20 {
 			later := first.next()
 			if !later.supersedes(earlier) {
@@ -249,7 +249,7 @@ func TestLineage_LaterPromotionWins(t *testing.T) {
 
 func TestWhyNotReady(t *testing.T) {
 	b := server{ID: "node:1:b"}
-	master := report{State: StateMaster, Process: "new", Workers: []string{"b"}}
+	master := report{State: StateMaster, Process: "new"}
 	for _, tt := range []struct {
 		peer, master report
 		want         string
@@ -258,9 +258,6 @@ func TestWhyNotReady(t *testing.T) {
 		{report{ID: b.ID, Process: "new", Leader: "a", NotReady: "no rules"}, master, "no rules"},
 		{report{ID: b.ID, Process: "new"}, master, "it doesn't hear the master"},
 		{report{ID: "node:2:b", Process: "new"}, master, "it hasn't copied the replicated state yet"},
-		{report{ID: b.ID, Leader: "a"}, master, ""},
-		{report{ID: b.ID, Leader: "a"}, report{State: StateMaster}, ""},
-		{report{ID: b.ID, Leader: "a"}, report{State: StateMaster, Process: "new"}, "it isn't connected to the master"},
 	} {
 		if got := whyNotReady(b, tt.peer, tt.master); got != tt.want {
 			t.Errorf("%+v: got %q, want %q", tt.peer, got, tt.want)

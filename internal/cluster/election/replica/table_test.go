@@ -86,7 +86,7 @@ func memory() (m runtime.MemStats) {
 }
 
 func TestTables_CostLittleMoreThanTheirBytes(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 2)).Perm(30000) // the order in snapshots of earlier releases
+	random := rand.New(rand.NewPCG(1, 2)).Perm(30000) // the order in snapshots of Testudo 0.2
 	for name, order := range map[string][]int{"random": random, "ascending": slices.Sorted(slices.Values(random))} {
 		before := memory()
 		all, size := fleet(order)

@@ -130,7 +130,7 @@ func (in *instance) applyTimeout() {
 	in.configure(func(c *raft.Config) {
 		c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = timeout, timeout, timeout
 		// A leader derives only the pace of its heartbeats from HeartbeatTimeout. It keeps
-		// that pace, because members of an older release don't wait longer.
+		// that pace, because a member learns of a longer timeout only from a heartbeat.
 		if in.leadingTerm() != 0 {
 			c.HeartbeatTimeout = in.cfg.Timeout
 		}

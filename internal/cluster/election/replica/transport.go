@@ -44,6 +44,21 @@ type raftRequest struct {
 	TakeOver *takeOver
 }
 
+// sender returns the member that has sent the request. A takeOver names none.
+func (r *raftRequest) sender() raft.ServerID {
+	switch {
+	case r.Append != nil:
+		return raft.ServerID(r.Append.ID)
+	case r.Vote != nil:
+		return raft.ServerID(r.Vote.ID)
+	case r.PreVote != nil:
+		return raft.ServerID(r.PreVote.ID)
+	case r.Snapshot != nil:
+		return raft.ServerID(r.Snapshot.ID)
+	}
+	return ""
+}
+
 // takeOver asks a node to call an election at once.
 type takeOver struct {
 	Term   uint64 // the sender's term; the request is ignored in any other term
@@ -128,6 +143,9 @@ func (t *transport) isReachable(id raft.ServerID, term uint64) bool {
 func (t *transport) call(ctx context.Context, timeout time.Duration, address raft.ServerAddress, request raftRequest, body io.Reader) (raftResponse, error) {
 	if until := t.mutedUntil.Load(); until != nil && time.Now().Before(*until) && request.TakeOver == nil {
 		return raftResponse{}, errMuted
+	}
+	if t.in.r.isOutdated(request.To) {
+		return raftResponse{}, errOutdated
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -106,7 +106,7 @@ func (w *Worker) failHandshake(err error, took time.Duration) {
 	case alert == alertNoCertificate:
 		text, remedy = "the master has no certificate authority, so it can't verify this node's identity", checkNode+"; if the master was set up anew, "+identity.ComeBack
 	case alert == alertNoProtocol:
-		text, remedy = "the master is an older Testudo, which doesn't know identities", "upgrade it, or "+checkNode
+		text, remedy = outdatedMasterText+", which doesn't know identities", outdatedMasterRemedy+", or "+checkNode
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		text, remedy = "the master doesn't answer TLS: it is overloaded, or it is a Wazuh node, which doesn't know identities", checkNode
 	case isClosed(err) && took >= heldTime:
@@ -114,7 +114,8 @@ func (w *Worker) failHandshake(err error, took time.Duration) {
 	case isClosed(err) && w.Route().Term != 0:
 		text = "the master closes the connection without a reply: it is changing, or its limit of connections is reached"
 	case isClosed(err):
-		text = "the master closes the connection without answering TLS: it is an older Testudo or a Wazuh node, which don't know identities, or its limit of connections is reached"
+		text = "the master closes the connection without answering TLS: it runs Wazuh or a Testudo before 0.3, which don't know identities, " +
+			"or its limit of connections is reached"
 		remedy = "see the master's log, and " + checkNode
 	}
 	w.fail(text, sentence(remedy), nil)

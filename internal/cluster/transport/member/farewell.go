@@ -12,7 +12,6 @@ import (
 // A node that an operator stops or restarts says so first, so that its peers can tell that from a
 // crash (docs/internals/health.md#messages).
 const (
-	farewellFeature = "farewell"
 	farewellCommand = "t_farewell"
 	farewellTime    = 500 * time.Millisecond // the longest that a silent peer delays the stop
 )
@@ -25,7 +24,7 @@ const (
 	NeverMet    Parting = iota // it has had no session since this role began
 	Announced                  // it has said that it stops
 	Unannounced                // it would have announced a stop, so it has crashed or is cut off
-	Unexplained                // it runs Wazuh or an older Testudo, which never announce a stop
+	Unexplained                // it runs Wazuh, which never announces a stop
 )
 
 // farewell tracks whether the peer of one session has announced its stop.
@@ -36,7 +35,7 @@ type farewell struct {
 
 func offerFarewell(s *session.Session, mux *session.Mux) *farewell {
 	f := &farewell{session: s}
-	mux.Offer(farewellFeature)
+	mux.Offer(session.FeatureFarewell)
 	mux.HandleControl(farewellCommand, func(context.Context, *session.Session, []byte) (session.Reply, error) {
 		f.heard.Store(true)
 		return session.OK(""), nil
@@ -51,14 +50,14 @@ func (f *farewell) parting() Parting {
 		return NeverMet
 	case f.heard.Load():
 		return Announced
-	case f.session.PeerHas(farewellFeature):
+	case f.session.PeerHas(session.FeatureFarewell):
 		return Unannounced
 	}
 	return Unexplained
 }
 
 func sayFarewell(ctx context.Context, s *session.Session) {
-	if !s.PeerHas(farewellFeature) {
+	if !s.PeerHas(session.FeatureFarewell) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, farewellTime)

@@ -246,6 +246,9 @@ func (m *Master) accept(ctx context.Context, h session.Hello, s *session.Session
 	if err := m.check(h); err != nil {
 		return nil, err
 	}
+	if m.wasOutdated(h.Name) {
+		return nil, errOutdatedWorker
+	}
 	w, err := m.register(ctx, h, s)
 	if err != nil {
 		return nil, err
@@ -281,9 +284,12 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 	m.cfg.Metrics.Delete(workerLag, h.Name) // the session's tasks have ended, so RecordLag can't recreate the metric
 	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)
-	if isOrderly(err) || ctx.Err() != nil {
+	switch {
+	case errors.Is(err, session.ErrOutdatedPeer):
+		m.refuseOutdated(w)
+	case isOrderly(err) || ctx.Err() != nil:
 		s.Log().Debug("Disconnected " + h.Name + ".")
-	} else {
+	default:
 		s.Log().Error("Error during connection with '" + h.Name + "': " + connectionText(err) + ".")
 	}
 	s.Log().Info("Cancelling pending tasks.")

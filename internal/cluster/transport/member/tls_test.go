@@ -195,8 +195,8 @@ func TestTLS_Refusals(t *testing.T) {
 
 func TestTLS_MasterWithoutTLS(t *testing.T) {
 	for cause, serve := range map[string]func(net.Conn){
-		"older Testudo": func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) },
-		"it is a Wazuh": func(c net.Conn) { _, _ = io.Copy(io.Discard, c) },
+		"a Testudo before 0.3": func(c net.Conn) { _, _ = c.Read(make([]byte, 4096)) },
+		"it is a Wazuh":        func(c net.Conn) { _, _ = io.Copy(io.Discard, c) },
 	} {
 		inBubble(t, func(t *testing.T) {
 			network := memnet.New()

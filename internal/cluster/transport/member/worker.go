@@ -229,6 +229,9 @@ func (w *Worker) connect(ctx context.Context) (welcome bool) {
 	case ctx.Err() != nil:
 	case w.renewed:
 		log.Info("Closed the connection to connect anew: " + err.Error() + ".")
+	case errors.Is(err, session.ErrOutdatedPeer):
+		w.refuseOutdatedMaster()
+		return false
 	case s.Key() == nil && !try.welcome && try.refused == nil: // in TLS 1.3, the master checks our certificate after our handshake
 		w.failHandshake(err, time.Since(began))
 	default:
@@ -255,15 +258,15 @@ func (w *Worker) introduce(ctx context.Context, s *session.Session, try *attempt
 		return fmt.Errorf("hello: %w", err)
 	}
 	try.welcome = true
-	w.connected.Store(time.Now().UnixNano())
-	w.problem.Clear()
-	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
-	w.cfg.Log.LogAttrs(ctx, slog.LevelInfo, "Successfully connected to master.", w.Route().attrs()...)
 	if !w.cfg.Plain {
 		if err := s.Introduce(ctx); err != nil {
 			return err
 		}
 	}
+	w.connected.Store(time.Now().UnixNano())
+	w.problem.Clear()
+	w.trouble.Recovered(w.cfg.Log, "Connected to the master again.")
+	w.cfg.Log.LogAttrs(ctx, slog.LevelInfo, "Successfully connected to master.", w.Route().attrs()...)
 	return w.adoptVersion(ctx, s)
 }
 

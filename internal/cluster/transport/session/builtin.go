@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/wazuhversion"
+	"testudo/internal/platform/buildinfo"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
 )
@@ -44,8 +45,17 @@ const introduce = "testudo"
 type Capabilities struct {
 	Features []string `json:"features"`
 	Seed     string   `json:"seed,omitempty"`    // this node's random seed for deriving the AES-GCM keys, in hex
-	Version  string   `json:"version,omitempty"` // the version that a master presents
+	Version  string   `json:"version,omitempty"` // the Wazuh version that a master presents
+	Release  string   `json:"release,omitempty"` // the node's Testudo release, from 0.5 on
 }
+
+// ErrOutdatedPeer means that the peer's Testudo release is too old to be in a cluster with this
+// one. The session has then ended.
+var ErrOutdatedPeer = errors.New("the peer runs " + buildinfo.Outdated)
+
+// isOutdated reports whether the peer is older than buildinfo.PreviousRelease. Testudo 0.4 names
+// no release, but is the first that offers FeatureFarewell, whatever its settings.
+func (c *Capabilities) isOutdated() bool { return c.Release == "" && !c.has(FeatureFarewell) }
 
 func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Features, feature) }
 
@@ -86,7 +96,7 @@ func (s *Session) PeerIsTestudo() bool { return s.peer.Load() != nil }
 
 // Introduce exchanges capabilities with the peer. A peer that rejects the command,
 // times out or sends an invalid answer is treated as a 4.7.5 node; that is not an
-// error. Introduce returns ErrClosed if the session has ended.
+// error. Introduce returns ErrOutdatedPeer, or ErrClosed if the session has ended otherwise.
 func (s *Session) Introduce(ctx context.Context) error {
 	payload, err := json.Marshal(s.capabilities())
 	if err != nil {
@@ -100,7 +110,11 @@ func (s *Session) Introduce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.setPeer(answer, true); err != nil {
+	err = s.setPeer(answer, true)
+	if errors.Is(err, ErrOutdatedPeer) {
+		return err
+	}
+	if err != nil {
 		s.log.Debug("Can't parse the master's capabilities; treating it as a 4.7.5 node", "error", logging.Cut(err.Error()))
 	}
 	return nil
@@ -116,6 +130,10 @@ func (s *Session) setPeer(payload []byte, weAsked bool) error {
 	var c Capabilities
 	if err := json.Unmarshal(payload, &c); err != nil {
 		return fmt.Errorf("capabilities: %w", err)
+	}
+	if c.isOutdated() {
+		s.Close(ErrOutdatedPeer) // a worker that got an error instead would go on as with a Wazuh master
+		return ErrOutdatedPeer
 	}
 	if err := s.agree(c, weAsked); err != nil {
 		return fmt.Errorf("capabilities: %w", err)

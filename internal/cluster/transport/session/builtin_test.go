@@ -14,11 +14,12 @@ func TestIntroduce(t *testing.T) {
 		name, answer, text string
 		testudo            bool
 	}{
-		{"one of ours", "ok", `{"features": ["push", "digest"]}`, true},
-		{"a newer one of ours", "ok", `{"features": ["push", "other"], "cipher": {"x": 1}}`, true},
+		{"one of ours", "ok", `{"release": "0.5", "features": ["push", "digest"]}`, true},
+		{"a newer one of ours", "ok", `{"release": "0.5", "features": ["push", "other"], "cipher": {"x": 1}}`, true},
+		{"Testudo 0.4", "ok", `{"features": ["push", "farewell"]}`, true},
 		{"a 4.7.5 node", "err", "unknown command 'b'testudo''", false},
 		{"nonsense", "ok", "yes", false},
-		{"far too much", "ok", `{"features": ["` + strings.Repeat("x", 5000) + `"]}`, false},
+		{"far too much", "ok", `{"release": "0.5", "features": ["` + strings.Repeat("x", 5000) + `"]}`, false},
 	} {
 		fx := newFixture(t, Config{}).run()
 		done := begin(func() (struct{}, error) { return struct{}{}, fx.Introduce(t.Context()) })
@@ -54,7 +55,7 @@ func TestIntroduce_Answer(t *testing.T) {
 	if fx.PeerIsTestudo() {
 		t.Error("nonsense made a Testudo node")
 	}
-	if got := fx.p.OK(introduce, `{"features": ["push"]}`); !strings.Contains(got, FeatureDigest) || !fx.PeerHas(FeaturePush) {
+	if got := fx.p.OK(introduce, `{"release": "0.5", "features": ["push"]}`); !strings.Contains(got, FeatureDigest) || !fx.PeerHas(FeaturePush) {
 		t.Errorf("answer %q", got)
 	}
 }

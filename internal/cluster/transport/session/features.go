@@ -8,6 +8,9 @@ const FeatureCalls = "calls"
 // the master's changes without uploading the list.
 const FeatureFingerprint = "fingerprint"
 
+// FeatureFarewell means that the node says so before it stops on purpose.
+const FeatureFarewell = "farewell"
+
 // Features that a node offers only in some roles or configurations
 // (docs/internals/extensions.md).
 const (

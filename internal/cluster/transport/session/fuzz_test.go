@@ -22,7 +22,7 @@ func FuzzCommandArguments(f *testing.F) {
 	for i := range commands {
 		for _, arg := range []string{
 			"", " ", "12", "-1", "123 x", "None {}", "/queue/cluster/w1/a.zip", "/queue/cluster/w1/a.zip x",
-			"/../../etc/passwd", "queue/cluster/w1/../w2/a.zip", "\x00\xff", `{"features": []}`,
+			"/../../etc/passwd", "queue/cluster/w1/../w2/a.zip", "\x00\xff", `{"release": "0.5", "features": []}`,
 			`None {"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}}`,
 		} {
 			f.Add(uint8(i), arg, uint8(i+3), arg)

@@ -80,7 +80,7 @@ func TestSendPackage_ChunksAhead(t *testing.T) {
 		inBubble(t, func(t *testing.T) {
 			fx := newFixture(t, Config{}).run()
 			if c.testudo {
-				fx.p.OK(introduce, `{"features": ["push"]}`)
+				fx.p.OK(introduce, `{"release": "0.5", "features": ["push"]}`)
 			}
 			sent := sending(fx, strings.Repeat("x", 10*chunkBytes))
 			fx.p.Reply("syn_m_c", "ok", "t")

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/platform/buildinfo"
 )
 
 // Between two Testudo nodes, files and large payloads (which the protocol calls
@@ -36,7 +37,10 @@ func (s *sealing) init() { _, _ = rand.Read(s.seed[:]) } // never fails
 
 // capabilities returns the features that this node offers to its peer.
 func (s *Session) capabilities() Capabilities {
-	c := Capabilities{Features: []string{FeaturePush, FeatureDigest, FeatureFingerprint, FeatureLarge, FeatureAgents, FeatureCalls}}
+	c := Capabilities{
+		Features: []string{FeaturePush, FeatureDigest, FeatureFingerprint, FeatureLarge, FeatureAgents, FeatureCalls},
+		Release:  buildinfo.Release,
+	}
 	if s.mux != nil {
 		c.Features = append(c.Features, s.mux.features...)
 	}

@@ -121,7 +121,7 @@ func sealedPeer(t *testing.T, fx *fixture) *wire.Stream {
 		t.Fatal(err)
 	}
 	fx.p.Dec.OpenSealed(opens)
-	answer := fx.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("00", wire.SeedSize)+`"}`)
+	answer := fx.p.OK(introduce, `{"release": "0.5", "features": ["sealed"], "seed": "`+strings.Repeat("00", wire.SeedSize)+`"}`)
 	if !strings.Contains(answer, FeatureSealed) {
 		t.Fatal(answer)
 	}
@@ -180,9 +180,9 @@ func TestSealed_Refused(t *testing.T) {
 // change the keys.
 func TestSealed_Agreement(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
-	fx.p.Refused(introduce, `{"features": ["sealed"], "seed": "00"}`, "seed")
+	fx.p.Refused(introduce, `{"release": "0.5", "features": ["sealed"], "seed": "00"}`, "seed")
 	s := sealedPeer(t, fx)
-	fx.p.OK(introduce, `{"features": ["sealed"], "seed": "`+strings.Repeat("11", wire.SeedSize)+`"}`)
+	fx.p.OK(introduce, `{"release": "0.5", "features": ["sealed"], "seed": "`+strings.Repeat("11", wire.SeedSize)+`"}`)
 	fx.p.OK("new_file", upload)
 	if reply, text := sealed(fx.p, s, cmdSealedUpdate, upload+" x"); reply != replyOK {
 		t.Errorf("%s %q", reply, text)

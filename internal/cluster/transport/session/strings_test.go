@@ -124,7 +124,7 @@ func TestSendString(t *testing.T) {
 // for the reply to the first.
 func TestSendString_SeveralChunksOnTheWay(t *testing.T) {
 	fx := newFixture(t, Config{}).run()
-	fx.p.OK(introduce, `{"features": []}`)
+	fx.p.OK(introduce, `{"release": "0.5", "features": []}`)
 	text := bytes.Repeat([]byte("0123456789"), chunkBytes)[:6*chunkBytes]
 	sent := begin(func() (string, error) { return fx.SendString(context.Background(), text) })
 	fx.p.Reply("new_str", "ok", "7")

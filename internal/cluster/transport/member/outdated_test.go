@@ -1,0 +1,74 @@
+package member
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/memnet"
+	"testudo/internal/testkit/peertest"
+)
+
+// The introductions of earlier releases, shortened.
+const (
+	introduction03 = `{"features": ["push", "digest", "fingerprint", "keys", "conditions"]}`
+	introduction04 = `{"features": ["push", "digest", "fingerprint", "keys", "conditions", "farewell"]}`
+)
+
+func TestMaster_RefusesAnOutdatedWorker(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		old := w.join("w1")
+		old.Send(2, "testudo", introduction03)
+		old.WantClosed()
+		synctest.Wait()
+		w.lines.Want(t, "Refused the worker, because it runs a Testudo release before 0.4.", "upgrade it to 0.4 first")
+		r, _ := w.Refused("w1")
+		if _, remedy, _ := SplitRefusal(r.Fault); w.names() != "" || !strings.HasPrefix(remedy, "Upgrade it to 0.4 first") {
+			t.Errorf("members %q, refusal %+v", w.names(), r)
+		}
+
+		time.Sleep(outdatedTime - time.Second)
+		w.dial("10.0.0.2").Refused("hello", "w1 wazuh worker 4.7.5", "upgrade it to 0.4 first")
+
+		time.Sleep(time.Second)
+		if got := w.join("w1").OK("testudo", introduction04); !strings.Contains(got, `"release":"0.`) {
+			t.Errorf("the master introduces itself with %s", got)
+		}
+		if list := w.Members(); len(list) != 1 || !list[0].Testudo || len(w.Refusals()) != 0 {
+			t.Errorf("members %+v, refusals %+v", list, w.Refusals())
+		}
+	})
+}
+
+func TestWorker_RefusesAnOutdatedMaster(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		network := memnet.New()
+		ln, err := network.Listen(masterAddress)
+		check.Must(t, err)
+		defer ln.Close()
+		worker := startWorker(t, network.Host("10.0.0.2").DialContext, "w1", nil)
+		answer := func(introduction string) *peertest.Peer {
+			conn, err := ln.Accept()
+			check.Must(t, err)
+			master := peertest.New(t, conn)
+			master.Reply("hello", "ok", "Client w1 added")
+			master.Reply("testudo", "ok", introduction)
+			synctest.Wait()
+			return master
+		}
+
+		answer(introduction03).WantClosed()
+		wantProblem(t, worker, "the master runs a Testudo release before 0.4", "it to 0.4 first")
+		if strings.Contains(worker.lines.String(), "Successfully connected") {
+			t.Errorf("the worker calls itself connected:\n%s", worker.lines)
+		}
+
+		defer answer(introduction04).Close()
+		if worker.Connected().IsZero() {
+			t.Errorf("the worker refuses 0.4: %+v", worker.Problem())
+		}
+	})
+}
