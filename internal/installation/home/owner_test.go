@@ -45,8 +45,8 @@ func TestHandOver_Leftovers(t *testing.T) {
 	}
 	check.Must(t, os.Link(in(dated), in(layout.AlertsJSON)), os.Link(in("bin/program"), in(dated+".log")),
 		os.Symlink("../bin", in("etc/rules")))
-	check.Must(t, os.Chown(dir, user, user), HandOver(config.Default(dir)))
-	want[layout.Reserve] = user // HandOver creates it
+	check.Must(t, os.Chown(dir, user, user), ChownToNode(config.Default(dir)))
+	want[layout.Reserve] = user // ChownToNode creates it
 	for name, uid := range want {
 		info, err := os.Stat(in(name))
 		check.Must(t, err)

@@ -15,23 +15,23 @@ const (
 	LeftOut               // not archived; a restore leaves it alone
 )
 
-// Handover says whether root, before it starts a node, gives the node those files of a row that
+// Chown says whether root, before it starts a node, gives the node those files of a row that
 // belong to root. Wazuh's daemons, an operator or an earlier release may have left them.
-type Handover int
+type Chown int
 
-// The kinds of handover. Whatever root runs or trusts must stay.
+// The values of Chown. Whatever root runs or trusts must stay.
 const (
-	Stays       Handover = iota
-	ToNode               // the regular files that match
-	TreeToNode           // the directory, with all its content
-	ToEnrolment          // like ToNode, but only if the node can enrol agents
+	Stays       Chown = iota
+	ToNode            // the regular files that match
+	TreeToNode        // the directory, with all its content
+	ToEnrolment       // like ToNode, but only if the node can enrol agents
 )
 
 // Row describes a file, or a directory with its content.
 type Row struct {
-	Pattern  string // for path.Match
-	Class    Class
-	Handover Handover
+	Pattern string // for path.Match
+	Class   Class
+	Chown   Chown
 }
 
 // rows has one row for each file of state. The architecture test fails if one is missing.

@@ -20,7 +20,7 @@ func (c *check) httpAPI(now time.Time) {
 	}
 	const off = "the node starts without the API: "
 	for _, name := range []string{layout.AuditLog, layout.APILog, layout.APIJSON} {
-		if c.isUnwritable(name) || c.isHandedOver(name) {
+		if c.isUnwritable(name) || c.willBeChowned(name) {
 			continue
 		}
 		if err := c.mayWrite(filepath.Join(c.cfg.Home, name), false); err != nil {

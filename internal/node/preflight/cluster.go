@@ -30,7 +30,7 @@ func hasElectionState(cfg *config.Config) bool {
 func (c *check) identity() {
 	own, err := identity.Open(c.cfg.Home)
 	switch self, ok := own.Self(); {
-	case errors.Is(err, fs.ErrPermission) && c.isHandedOver(identity.Path):
+	case errors.Is(err, fs.ErrPermission) && c.willBeChowned(identity.Path):
 	case err != nil:
 		c.add(config.SeverityError, "", identity.Path, err.Error())
 	case !ok, c.cfg.Cluster.Role == config.Master: // a master issues its own
@@ -51,7 +51,7 @@ func (c *check) masters() {
 	}
 	_, err := masterport.ReadKey(filepath.Join(c.cfg.Home, layout.MastersKey))
 	switch {
-	case err == nil, identity.Exists(c.cfg.Home), errors.Is(err, fs.ErrPermission) && c.isHandedOver(layout.MastersKey):
+	case err == nil, identity.Exists(c.cfg.Home), errors.Is(err, fs.ErrPermission) && c.willBeChowned(layout.MastersKey):
 	case errors.Is(err, fs.ErrNotExist) && c.cfg.Cluster.Role == config.Master && !hasElectionState(c.cfg): // not a problem: the first master creates the key
 	default:
 		c.add(config.SeverityError, config.MastersSetting, layout.MastersKey, err.Error())

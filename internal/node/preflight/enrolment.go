@@ -36,7 +36,7 @@ func (c *check) enrolment() {
 func (c *check) readsPairAsRoot() bool {
 	auth, standard := &c.cfg.Auth, config.Default("").Auth
 	isStandard := func(name, want string) bool {
-		return certificate.Path(c.cfg.Home, name) == certificate.Path(c.cfg.Home, want) && c.isHandedOver(want)
+		return certificate.Path(c.cfg.Home, name) == certificate.Path(c.cfg.Home, want) && c.willBeChowned(want)
 	}
 	return c.cfg.Enrols() && auth.RemoteEnrollment &&
 		isStandard(auth.Certificate, standard.Certificate) && isStandard(auth.CertificateKey, standard.CertificateKey)

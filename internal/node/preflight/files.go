@@ -69,9 +69,9 @@ func analysisPaths(a *config.Analysis) []string {
 	return paths
 }
 
-// isHandedOver reports whether the node will give a regular file to the home's owner before it
-// gives up root; see home.HandOver.
-func (c *check) isHandedOver(name string) bool {
+// willBeChowned reports whether the node will give a regular file to the home's owner before it
+// gives up root; see home.ChownToNode.
+func (c *check) willBeChowned(name string) bool {
 	if !c.dropsRoot || strings.HasSuffix(name, "/") {
 		return false
 	}
@@ -81,7 +81,7 @@ func (c *check) isHandedOver(name string) bool {
 	}
 	row, _ := layout.Find(name)
 	isRegular := stat.Mode&unix.S_IFMT == unix.S_IFREG
-	return row.Handover != layout.Stays && isRegular && stat.Uid == 0 && stat.Nlink == 1
+	return row.Chown != layout.Stays && isRegular && stat.Uid == 0 && stat.Nlink == 1
 }
 
 // files reports an error for each required path that the node can't write. For the
@@ -95,7 +95,7 @@ func (c *check) files() {
 		}
 	}
 	for i, name := range paths {
-		if c.isUnwritable(name) || c.isHandedOver(name) {
+		if c.isUnwritable(name) || c.willBeChowned(name) {
 			continue
 		}
 		err := c.mayWrite(filepath.Join(c.cfg.Home, name), strings.HasSuffix(name, "/"))

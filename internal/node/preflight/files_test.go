@@ -21,10 +21,10 @@ func TestIsHandedOver_NotWithHardLinks(t *testing.T) {
 	if err := os.MkdirAll(filepath.Dir(key), 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.isHandedOver(layout.Keys) {
+	if err := os.WriteFile(key, nil, 0o600); err != nil || !c.willBeChowned(layout.Keys) {
 		t.Fatal("a plain file isn't handed over:", err)
 	}
-	if err := os.Link(key, key+".link"); err != nil || c.isHandedOver(layout.Keys) {
+	if err := os.Link(key, key+".link"); err != nil || c.willBeChowned(layout.Keys) {
 		t.Error("a file with two links is handed over:", err)
 	}
 }

@@ -398,7 +398,7 @@ func (r *runner) becomeOwner() error {
 	if r.StayRoot {
 		return nil
 	}
-	if err := home.HandOver(r.Config); err != nil {
+	if err := home.ChownToNode(r.Config); err != nil {
 		return err
 	}
 	return home.Become(home.Owner(r.Config.Home))

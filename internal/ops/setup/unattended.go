@@ -48,7 +48,7 @@ func prepareForAccount(dir string) error {
 	if cfg.ServesAPI() {
 		home.MakeAPIDirectories(dir)
 	}
-	return home.HandOver(cfg)
+	return home.ChownToNode(cfg)
 }
 
 // createUnattended creates the home directory. It fails if a node has used the

@@ -17,9 +17,9 @@ import (
 	"testudo/internal/platform/owned"
 )
 
-// HandOver gives the home's Owner the files that the node must write, but that belong to root;
+// ChownToNode gives the home's Owner the files that the node must write, but that belong to root;
 // layout.Rows lists them. It does nothing unless the process is root and the Owner isn't.
-func HandOver(cfg *config.Config) error {
+func ChownToNode(cfg *config.Config) error {
 	to := Owner(cfg.Home)
 	if to.IsRoot() || os.Geteuid() != 0 {
 		return nil
@@ -38,13 +38,13 @@ func HandOver(cfg *config.Config) error {
 	if cfg.Follows() || cfg.Installed == (wazuhversion.Release{}) { // a node may start to follow while it runs
 		openRuleset(cfg.Home, to.GID)
 	}
-	h := handover{root: root, to: to}
+	c := chowner{root: root, to: to}
 	top, err := root.Stat(".")
 	isUsersHome := err == nil && isOrdinary(to) && owned.Of(top).UID == to.UID
 	if isUsersHome {
-		h.giveLeftovers()
+		c.giveLeftovers()
 	}
-	if err := h.giveRows(cfg.CanEnrol()); err != nil {
+	if err := c.giveRows(cfg.CanEnrol()); err != nil {
 		return fmt.Errorf("change the owner of files to %s: %w", UserName(to.UID), err)
 	}
 	return nil
@@ -84,22 +84,22 @@ func openRuleset(dir string, gid int) {
 	}
 }
 
-// handover changes the owner of files in one home.
-type handover struct {
+// chowner changes the owner of files in one home.
+type chowner struct {
 	root     confine.Dir
 	to       owned.Owner
 	alsoFrom int             // a user whose files are given away like root's
 	skip     map[string]bool // has the absolute paths at which a walk stops
 }
 
-func (h handover) giveRows(enrols bool) error {
+func (c chowner) giveRows(enrols bool) error {
 	var failed []error
 	for _, row := range layout.Rows() {
 		switch {
-		case row.Handover == layout.TreeToNode:
-			failed = append(failed, h.giveTree(row.Pattern))
-		case row.Handover == layout.ToNode, row.Handover == layout.ToEnrolment && enrols:
-			failed = append(failed, h.giveFiles(row.Pattern))
+		case row.Chown == layout.TreeToNode:
+			failed = append(failed, c.giveTree(row.Pattern))
+		case row.Chown == layout.ToNode, row.Chown == layout.ToEnrolment && enrols:
+			failed = append(failed, c.giveFiles(row.Pattern))
 		}
 	}
 	return errors.Join(failed...)
@@ -107,22 +107,22 @@ func (h handover) giveRows(enrols bool) error {
 
 // giveLeftovers repairs an ordinary user's home, in which earlier releases gave files to root or to
 // Account. It skips mounts, and ignores errors, which the node reports if it needs the file.
-func (h handover) giveLeftovers() {
-	h.alsoFrom = account().UID
-	h.skip = confine.Mounts()
+func (c chowner) giveLeftovers() {
+	c.alsoFrom = account().UID
+	c.skip = confine.Mounts()
 	trees := []string{
 		layout.APIConfigDir, "etc", "logs", "queue", "ruleset", "stats", layout.MultigroupsDir, layout.RunDir,
 	}
 	for _, tree := range trees {
-		_ = h.giveTree(tree)
+		_ = c.giveTree(tree)
 	}
 }
 
-func (h handover) giveFiles(pattern string) error {
-	names, err := fs.Glob(h.root.FS(), pattern)
+func (c chowner) giveFiles(pattern string) error {
+	names, err := fs.Glob(c.root.FS(), pattern)
 	for _, name := range names {
-		if info, statErr := h.root.Lstat(name); statErr == nil && !info.IsDir() {
-			err = errors.Join(err, h.give(h.root, name))
+		if info, statErr := c.root.Lstat(name); statErr == nil && !info.IsDir() {
+			err = errors.Join(err, c.give(c.root, name))
 		}
 	}
 	return err
@@ -130,22 +130,22 @@ func (h handover) giveFiles(pattern string) error {
 
 // giveTree changes the owner of a directory and its content, if it exists. It confines all access
 // to the parent directory, so that a symbolic link in the tree can't reach the home's executables.
-func (h handover) giveTree(tree string) error {
-	if info, err := h.root.Lstat(tree); err != nil || !info.IsDir() {
+func (c chowner) giveTree(tree string) error {
+	if info, err := c.root.Lstat(tree); err != nil || !info.IsDir() {
 		return nil // the node creates the directory itself
 	}
-	parent, err := h.root.OpenRoot(path.Dir(tree))
+	parent, err := c.root.OpenRoot(path.Dir(tree))
 	if err != nil {
 		return err
 	}
 	defer parent.Close()
-	above := filepath.Dir(confine.Place{Dir: h.root, Name: tree}.Path())
+	above := filepath.Dir(confine.Place{Dir: c.root, Name: tree}.Path())
 	return fs.WalkDir(parent.FS(), path.Base(tree), func(name string, entry fs.DirEntry, err error) error {
-		_, isSkipped := h.skip[filepath.Join(above, name)]
+		_, isSkipped := c.skip[filepath.Join(above, name)]
 		switch {
 		case err != nil:
 		case !isSkipped:
-			err = h.give(parent, name)
+			err = c.give(parent, name)
 		case entry.IsDir():
 			return fs.SkipDir
 		}
@@ -158,17 +158,17 @@ func (h handover) giveTree(tree string) error {
 
 // give changes the owner of a directory or regular file of root. It leaves a file with several
 // hard links alone, because one of them may be outside the home.
-func (h handover) give(dir confine.Dir, name string) error {
+func (c chowner) give(dir confine.Dir, name string) error {
 	info, err := dir.Lstat(name)
 	if err != nil {
 		return err
 	}
 	from := owned.Of(info).UID
-	if from != 0 && from != h.alsoFrom {
+	if from != 0 && from != c.alsoFrom {
 		return nil
 	}
 	if info.IsDir() || info.Mode().IsRegular() && hasAllLinks(dir, name, info) {
-		return dir.Lchown(name, h.to.UID, h.to.GID)
+		return dir.Lchown(name, c.to.UID, c.to.GID)
 	}
 	return nil
 }

@@ -12,9 +12,9 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// HandOver changes the owner of the node's own files, but not of unrelated files or the
+// ChownToNode changes the owner of the node's own files, but not of unrelated files or the
 // targets of links.
-func TestHandOver(t *testing.T) {
+func TestChownToNode(t *testing.T) {
 	need.Root.Require(t)
 	dir := t.TempDir()
 	elsewhere := filepath.Join(t.TempDir(), "shadow")
@@ -49,7 +49,7 @@ func TestHandOver(t *testing.T) {
 	root, err := Open(dir)
 	check.Must(t, err)
 	defer root.Close()
-	h := handover{root: root, to: owned.Owner{UID: 4711, GID: 4712}}
+	h := chowner{root: root, to: owned.Owner{UID: 4711, GID: 4712}}
 	if err := h.giveRows(false); err != nil {
 		t.Fatal(err)
 	}
