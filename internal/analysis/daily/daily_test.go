@@ -16,37 +16,37 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-func openJournal(t *testing.T, w *worker) *alertwriter.Journal {
+func openWriter(t *testing.T, w *worker) *alertwriter.Writer {
 	t.Helper()
 	w.Unused = nil
-	j, err := alertwriter.Open(alertwriter.Options{Dir: w.path("logs"), Use: alertwriter.AlertsJSON}, time.Now())
+	writer, err := alertwriter.Open(alertwriter.Options{Dir: w.path("logs"), Use: alertwriter.AlertsJSON}, time.Now())
 	check.Must(t, err)
-	t.Cleanup(func() { check.Must(t, j.Close()) })
-	return j
+	t.Cleanup(func() { check.Must(t, writer.Close()) })
+	return writer
 }
 
 // appendAlert writes an alert of the given rule, and returns its line.
-func appendAlert(j *alertwriter.Journal, rule int) string {
+func appendAlert(writer *alertwriter.Writer, rule int) string {
 	line := fmt.Sprintf(`{"timestamp":%q,"rule":{"level":5,"id":"%d"},"full_log":%q}`+"\n",
 		time.Now().Format("2006-01-02T15:04:05.000-0700"), rule, strings.Repeat("x", 200))
 	b := alertwriter.Batch{Text: []byte(line)}
 	b.End(alertwriter.AlertsJSON, -1)
-	j.Append(&b)
+	writer.Append(&b)
 	advance(time.Second)
 	return line
 }
 
-func TestRun_WaitsForTheJournal(t *testing.T) {
+func TestRun_WaitsForTheWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		advance(untilMidnight() + 23*time.Hour)
 		w := newWorker(t, nil)
-		j, evening := openJournal(t, w), time.Now()
-		name := journalSeries[0].name(dateOf(evening), 0)
+		writer, evening := openWriter(t, w), time.Now()
+		name := analysisSeries[0].name(dateOf(evening), 0)
 		defer start(t, w)()
-		text := appendAlert(j, 1)
+		text := appendAlert(writer, 1)
 		advance(untilMidnight() + 5*time.Minute)
-		text += appendAlert(j, 2) // still goes to the old day's file: the journal hasn't been rotated yet
-		j.Rotate(time.Now())
+		text += appendAlert(writer, 2) // still goes to the old day's file: the writer hasn't rotated it yet
+		writer.Rotate(time.Now())
 		advance(2 * openInterval)
 		if got := read(t, w, name+".gz"); got != text {
 			t.Errorf("got %q, want %q", got, text)
@@ -55,9 +55,9 @@ func TestRun_WaitsForTheJournal(t *testing.T) {
 			t.Error(got)
 		}
 
-		j.Rotate(evening) // simulate a clock that was set back to the previous day
-		late := appendAlert(j, 3)
-		if got := read(t, w, journalSeries[0].name(dateOf(evening), 1)); got != late {
+		writer.Rotate(evening) // simulate a clock that was set back to the previous day
+		late := appendAlert(writer, 3)
+		if got := read(t, w, analysisSeries[0].name(dateOf(evening), 1)); got != late {
 			t.Errorf("got %q, want %q", got, late)
 		}
 	})
@@ -68,7 +68,7 @@ func TestRun_DayWaitAndRotateLog(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			advance(untilMidnight() + 23*time.Hour)
 			line := time.Now().Format("2006/01/02 15:04:05 x\n")
-			name := journalSeries[0].name(dateOf(time.Now()), 0)
+			name := analysisSeries[0].name(dateOf(time.Now()), 0)
 			w := newWorker(t, files{name: "a", "logs/ossec.log": line})
 			check.Must(t, os.Chtimes(w.path("logs/ossec.log"), time.Now(), time.Now()))
 			w.Settings.DayWait, w.Settings.Rotate = 5*time.Minute, rotate
@@ -109,7 +109,7 @@ func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 		home, err := confine.Open(w.Home)
 		check.Must(t, err)
 		defer home.Close()
-		j, name := openJournal(t, w), journalSeries[0].name(dateOf(time.Now()), 0)
+		writer, name := openWriter(t, w), analysisSeries[0].name(dateOf(time.Now()), 0)
 		var got []int
 		forwardDuring := func(f func()) {
 			all := new(forward.Pool)
@@ -129,16 +129,16 @@ func TestRun_DestinationContinuesInCompressedFile(t *testing.T) {
 			advance(time.Minute)
 		}
 		defer start(t, w)()
-		forwardDuring(func() { appendAlert(j, 1) })
-		appendAlert(j, 2)
+		forwardDuring(func() { appendAlert(writer, 1) })
+		appendAlert(writer, 2)
 		advance(untilMidnight())
-		j.Rotate(time.Now())
-		appendAlert(j, 3)
+		writer.Rotate(time.Now())
+		appendAlert(writer, 3)
 		advance(time.Minute)
 		if _, err := os.Stat(w.path(name)); err == nil {
 			t.Errorf("%s isn't compressed", name)
 		}
-		forwardDuring(func() { appendAlert(j, 4) })
+		forwardDuring(func() { appendAlert(writer, 4) })
 		if !slices.Equal(got, []int{1, 2, 3, 4}) {
 			t.Errorf("delivered %v", got)
 		}

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// finishDays deletes, signs and compresses the past days of the journal's files. It
+// finishDays deletes, signs and compresses the past days of the analysis's files. It
 // deletes first, because that may free the space that the other steps need.
 func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 	var failed failures
@@ -20,7 +20,7 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	for _, s := range journalSeries {
+	for _, s := range analysisSeries {
 		_, err := w.list(s) // it deletes temporary files
 		failed.add(err)
 	}

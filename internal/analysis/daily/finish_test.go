@@ -183,7 +183,7 @@ func TestRun_FullDisk(t *testing.T) {
 			for range 200 {
 				text += rand.Text()
 			}
-			name := journalSeries[0].name(dateOf(time.Now()).AddDate(0, 0, -1), 0)
+			name := analysisSeries[0].name(dateOf(time.Now()).AddDate(0, 0, -1), 0)
 			w := newWorker(t, files{name: text})
 			defer start(t, w)()
 			limit(1024, func() { advance(time.Minute) })

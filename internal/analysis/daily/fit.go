@@ -71,7 +71,7 @@ func (w *worker) finishListing(ctx context.Context, l *listing) error {
 }
 
 // measureAgain updates the sizes after a compression. An open file counts with at most the size at
-// which the journal cuts it, because a larger one is about to be compressed.
+// which the alert writer cuts it, because a larger one is about to be compressed.
 func (w *worker) measureAgain(st stock) {
 	for _, l := range st {
 		for _, d := range l.all {
@@ -95,7 +95,7 @@ func (w *worker) hasGrown() bool {
 		return false
 	}
 	state := []int64{time.Now().Unix() / 60}
-	for _, s := range journalSeries {
+	for _, s := range analysisSeries {
 		if open := w.linked(s); open != nil {
 			inode := int64(open.Sys().(*syscall.Stat_t).Ino)
 			step := max(w.sizeLimit(s)/stepsPerLimit, 1)

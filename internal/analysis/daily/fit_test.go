@@ -137,7 +137,7 @@ func TestFit_ShortensTheOnlyFileOfAFullDisk(t *testing.T) {
 
 func TestPrune_TakesTheOpenFileOnlyOfAStoppedNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := journalSeries[0]
+		s := analysisSeries[0]
 		date := dateOf(time.Now())
 		w := newWorker(t, files{s.name(date, 0): noise(1100)})
 		writing(t, w, s.name(date, 0))
@@ -157,7 +157,7 @@ func TestPrune_TakesTheOpenFileOnlyOfAStoppedNode(t *testing.T) {
 
 func TestFit_WarnsBeforeItDeletesUndeliveredAlerts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, names := lagging(t, journalSeries[0], 2, 2)
+		w, _, names := lagging(t, analysisSeries[0], 2, 2)
 		put(t, w, files{names[0] + ".gz": noise(1100)})
 		w.Retention.MaxSize = "1MiB"
 		wantText(t, roundNow(t, w), "alerts-expiring:indexer", names[0])
@@ -171,7 +171,7 @@ func TestFit_WarnsBeforeItDeletesUndeliveredAlerts(t *testing.T) {
 
 func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, names := lagging(t, journalSeries[0], 10, 0)
+		w, _, names := lagging(t, analysisSeries[0], 10, 0)
 		check.Must(t, retentiondelay.Add(w.Home, w.Retention.Limits()))
 		advance(2 * oneDay)
 		for range 2 { // a restart doesn't move the time
@@ -191,7 +191,7 @@ func TestRun_RestoredRetentionWaitsADayFromTheStart(t *testing.T) {
 func TestRetain_ANewWaitKeepsAnUnusableList(t *testing.T) {
 	for content, isTooNew := range map[string]bool{"damaged": false, `{"version":2}`: true} {
 		synctest.Test(t, func(t *testing.T) {
-			w, _, names := lagging(t, journalSeries[0], 10, 0)
+			w, _, names := lagging(t, analysisSeries[0], 10, 0)
 			put(t, w, files{layout.RetentionWaits: content})
 			other := []config.Limit{config.DaysLimit(config.ArchiveDaysSetting, 3)}
 			if err := retentiondelay.Add(w.Home, other); isTooNew != (err != nil) {
@@ -207,7 +207,7 @@ func TestRetain_ANewWaitKeepsAnUnusableList(t *testing.T) {
 
 func TestRetain_AnotherValueDoesNotWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, names := lagging(t, journalSeries[0], 10, 0)
+		w, _, names := lagging(t, analysisSeries[0], 10, 0)
 		check.Must(t, retentiondelay.Add(w.Home, w.Retention.Limits()))
 		w.Retention.AlertDays = 9
 		wantText(t, roundNow(t, w), "!retention-waiting")
@@ -218,7 +218,7 @@ func TestRetain_AnotherValueDoesNotWait(t *testing.T) {
 
 func TestPrune_ConfirmsOnlyWhatWasShown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, l, names := lagging(t, journalSeries[0], 9, 8)
+		w, l, names := lagging(t, analysisSeries[0], 9, 8)
 		put(t, w, files{layout.RetentionWaits: "damaged"})
 		if err := w.finishDays(t.Context(), dateOf(time.Now())); err == nil {
 			t.Error("the damaged file isn't reported")
@@ -247,7 +247,7 @@ func TestPrune_ConfirmsOnlyWhatWasShown(t *testing.T) {
 
 func TestPrune_InterruptsARound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, l, names := lagging(t, journalSeries[0], 3, 0)
+		w, l, names := lagging(t, analysisSeries[0], 3, 0)
 		l.settled = time.Now().Add(time.Hour) // the round waits for it
 		k := NewKeeper(w.Options)
 		go func() { _ = k.Run(t.Context()) }()
@@ -267,7 +267,7 @@ func TestMakeRoom_DeletesOnlyExpiredFilesAndOnlyEnough(t *testing.T) {
 	w := onSmallDisk(t, "2m")
 	var names []string
 	for age := 9; age > 5; age-- {
-		names = append(names, journalSeries[0].name(dateOf(time.Now()).AddDate(0, 0, -age), 0))
+		names = append(names, analysisSeries[0].name(dateOf(time.Now()).AddDate(0, 0, -age), 0))
 		put(t, w, files{names[len(names)-1] + ".gz": noise(505)})
 	}
 	for _, days := range []int{0, 1} {

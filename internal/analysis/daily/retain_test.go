@@ -86,7 +86,7 @@ func wantKept(t *testing.T, w *worker, name string, want bool) {
 func TestRetain_WarnsThreeDaysAheadAndThenReportsTheLoss(t *testing.T) {
 	for _, sign := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			w, l, names := lagging(t, journalSeries[0], 4, 4)
+			w, l, names := lagging(t, analysisSeries[0], 4, 4)
 			w.Settings.Sign = sign
 			wantText(t, roundNow(t, w), "!indexer")
 			advance(untilMidnight() + time.Minute)
@@ -111,7 +111,7 @@ func TestRetain_WarnsThreeDaysAheadAndThenReportsTheLoss(t *testing.T) {
 
 func TestRetain_GivesADayWhenTheLimitIsAlreadyExceeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, _, names := lagging(t, journalSeries[2], 10, 9)
+		w, _, names := lagging(t, analysisSeries[2], 10, 9)
 		w.Unused = []string{"archives.json"}
 		due := time.Now().Add(24 * time.Hour).Format(dueFormat)
 		for range 4 { // restarts neither shorten the notice nor begin it anew
@@ -128,7 +128,7 @@ func TestRetain_GivesADayWhenTheLimitIsAlreadyExceeded(t *testing.T) {
 
 func TestRetain_DamagedNoticesAreGivenAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, l, names := lagging(t, journalSeries[0], 8, 8)
+		w, l, names := lagging(t, analysisSeries[0], 8, 8)
 		put(t, w, files{layout.RetentionNotices: `{"version":2,"due":{"` + names[0] + `":"1999-01-01T00:00:00Z"}}`})
 		wantText(t, roundNow(t, w), names[0]+" goes on")
 		wantKept(t, w, names[0], true)
@@ -138,7 +138,7 @@ func TestRetain_DamagedNoticesAreGivenAgain(t *testing.T) {
 
 func TestRun_WarningEndsWhenTheDestinationCatchesUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, l, names := lagging(t, journalSeries[0], 8, 8)
+		w, l, names := lagging(t, analysisSeries[0], 8, 8)
 		defer start(t, w)()
 		advance(time.Minute)
 		wantText(t, conditions(w), "alerts-expiring:indexer")
@@ -157,7 +157,7 @@ func TestRun_WarningEndsWhenTheDestinationCatchesUp(t *testing.T) {
 
 func TestRun_NoWarningWhileADestinationReadsPastUnwantedAlerts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w, l, names := lagging(t, journalSeries[0], 8, 8)
+		w, l, names := lagging(t, analysisSeries[0], 8, 8)
 		l.settled = time.Now().Add(2 * time.Minute)
 		defer start(t, w)()
 		advance(time.Minute)

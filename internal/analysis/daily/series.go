@@ -18,7 +18,7 @@ import (
 type series dayfile.Series
 
 var (
-	journalSeries = []series{
+	analysisSeries = []series{
 		series(dayfile.AlertsJSON), series(dayfile.AlertsLog), series(dayfile.ArchivesJSON), series(dayfile.ArchivesLog), series(dayfile.FirewallLog),
 	}
 	daemonSeries = []series{

@@ -26,14 +26,14 @@ type listing struct {
 	cut  *day  // the earlier files of its day
 }
 
-// stock holds the listings in the order of journalSeries.
+// stock holds the listings in the order of analysisSeries.
 type stock []*listing
 
-// takeStock lists the journal's files. After an error, the unreadable series are empty.
+// takeStock lists the analysis's files. After an error, the unreadable series are empty.
 func (w *worker) takeStock(today time.Time) (stock, error) {
 	var failed failures
-	listings := make(stock, len(journalSeries))
-	for i, s := range journalSeries {
+	listings := make(stock, len(analysisSeries))
+	for i, s := range analysisSeries {
 		days, _, err := s.list(w.Home)
 		failed.add(err)
 		for _, d := range days {

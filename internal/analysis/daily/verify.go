@@ -32,7 +32,7 @@ type Chain struct {
 // a node is running.
 func Verify(ctx context.Context, home string, since time.Time) ([]Chain, error) {
 	chains := []Chain{}
-	for _, s := range journalSeries {
+	for _, s := range analysisSeries {
 		days, _, err := s.list(home)
 		if err != nil {
 			return nil, err

@@ -36,7 +36,7 @@ func benchmarkSubmit(b *testing.B, messages [][]byte) {
 	}
 	b.StopTimer()
 	b.ReportMetric(float64(cpuTime(b)-before)/float64(b.N), "cpu-ns/op")
-	b.ReportMetric(float64(s.output.Journal().Stats().Alerts)/float64(b.N), "alerts/op")
+	b.ReportMetric(float64(s.output.Writer().Stats().Alerts)/float64(b.N), "alerts/op")
 }
 
 // BenchmarkLoadRuleset measures loading the ruleset, as at startup and after each

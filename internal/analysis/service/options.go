@@ -25,7 +25,7 @@ func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 	s.using.Lock()
 	defer s.using.Unlock()
 	if s.isOpen {
-		if err := s.output.Journal().Failure(); err != nil { // the workers may be waiting for the disk
+		if err := s.output.Writer().Failure(); err != nil { // the workers may be waiting for the disk
 			return fmt.Errorf("alerts can't be written: %w", err)
 		}
 		defer s.pause()()
@@ -75,7 +75,7 @@ func (s *Service) alertOptions(a *config.Analysis) alert.Options {
 func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output.Options {
 	return output.Options{
 		Alert: s.alertOptions(a),
-		Journal: alertwriter.Options{
+		Files: alertwriter.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
 			Commit: s.spool.Commit, SizeLimit: s.c.SizeLimit, Index: s.c.Index,
@@ -159,7 +159,7 @@ func (s *Service) testConfig() logtest.Config {
 	test := &s.settings.Load().RuleTest
 	return logtest.Config{
 		Home: s.c.Home, Threads: test.Threads, MaxSessions: test.MaxSessions, Timeout: test.SessionTimeout,
-		Settings: s.testSettings, Position: s.output.Journal().Position,
+		Settings: s.testSettings, Position: s.output.Writer().Position,
 		Alert: s.alertOptions(s.settings.Load()), Engine: s.engineOptions(), Host: s.shortHost, Log: s.log, Descriptors: s.c.Descriptors, Metrics: s.c.Metrics,
 	}
 }

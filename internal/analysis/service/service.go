@@ -298,7 +298,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 		time.AfterFunc(s.drainTime, stopAnalysing)
 		time.AfterFunc(s.storeTime, stopStoring)
 	})
-	context.AfterFunc(analysing, s.output.Journal().Interrupt)
+	context.AfterFunc(analysing, s.output.Writer().Interrupt)
 	for _, w := range s.workers {
 		w.fed, w.analysing, w.storing = fed, analysing, storing
 		workers.Go(w.run)
@@ -434,7 +434,7 @@ func (s *Service) closeSockets() (err error) {
 }
 
 func (s *Service) close() error {
-	s.output.Journal().Interrupt()
+	s.output.Writer().Interrupt()
 	s.cluster.use(nil, nil)
 	return errors.Join(s.output.Close(), s.engine.Close())
 }

@@ -57,7 +57,7 @@ func TestSlowEvents_DelayOnlyTheirSenders(t *testing.T) {
 	}
 	submitPadded(t, s, 9, 1, "rule", 300) // needs a few turns
 	submitPadded(t, s, 9, 2, "app", 0)
-	check.Eventually(t, "two alerts", func() bool { return s.output.Journal().Stats().Alerts >= 2 })
+	check.Eventually(t, "two alerts", func() bool { return s.output.Writer().Stats().Alerts >= 2 })
 	check.Must(t, s.saveMemory())
 	if !s.HasEventsOf("001") {
 		t.Error("a handover wouldn't wait for the slow event")
@@ -98,7 +98,7 @@ func TestSlowEvents_AreBoundedAndKeepTheirOrder(t *testing.T) {
 		if n := len(s.workers[0].slow); n > maxSlow {
 			t.Errorf("%d slow events", n)
 		}
-		return s.output.Journal().Stats().Alerts >= 3*agents
+		return s.output.Writer().Stats().Alerts >= 3*agents
 	})
 	stop()
 	numbers := alertedNumbers(t, c)

@@ -39,7 +39,7 @@ func (s *Service) writeStates(ctx context.Context) error {
 // state returns the text of the state file.
 func (s *Service) state() []byte {
 	total := s.totals()
-	journal := s.output.Journal().Stats()
+	written := s.output.Writer().Stats()
 	decoded := func(from ...component) (n uint64) {
 		for _, c := range from {
 			n += total.decoded[c]
@@ -66,9 +66,9 @@ func (s *Service) state() []byte {
 	count("Other events decoded", "other_events_decoded", all-modules)
 	count("Events processed (Rule matching)", "events_processed", total.processed)
 	count("Events received", "events_received", total.received)
-	count("Events dropped", "events_dropped", lostRecords(&journal))
-	count("Alerts written to disk", "alerts_written", journal.Alerts)
-	count("Firewall alerts written to disk", "firewall_written", journal.Firewall)
+	count("Events dropped", "events_dropped", lostRecords(&written))
+	count("Alerts written to disk", "alerts_written", written.Alerts)
+	count("Firewall alerts written to disk", "firewall_written", written.Firewall)
 	count("FTS alerts written to disk", "fts_written", 0)
 	sizes := &s.c.Settings.Options.Queues
 	for _, q := range []struct {

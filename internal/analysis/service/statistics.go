@@ -55,7 +55,7 @@ func (s *Service) Statistics() Statistics {
 	}
 	select {
 	case <-s.ready:
-		st.Rules, st.Files = len(s.rules.Load().Rules.Rules), s.output.Journal().Stats()
+		st.Rules, st.Files = len(s.rules.Load().Rules.Rules), s.output.Writer().Stats()
 		for _, u := range s.engine.MemoryUsage() {
 			st.MemoryBytes, st.Evicted = st.MemoryBytes+u.Bytes, st.Evicted+u.Evicted
 			st.MemoryUsed = max(st.MemoryUsed, float64(u.Bytes)/float64(u.Limit))

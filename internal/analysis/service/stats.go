@@ -123,12 +123,12 @@ func (s *Service) stats() any {
 	m.Bytes.Received = total.bytes
 	m.Events.Processed, m.Events.Received = total.processed, &total.received
 	m.Events.Breakdown.Decoded = newBreakdown(&total.decoded, false)
-	journal := s.output.Journal().Stats()
+	files := s.output.Writer().Stats()
 	// We don't know which component a dropped event came from. Report them all under
 	// logcollector's "others", since most events are plain log lines.
-	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: lostRecords(&journal)}, false)
+	m.Events.Breakdown.Dropped = newBreakdown(&[componentCount]uint64{fromOthers: lostRecords(&files)}, false)
 	m.Events.Written = written{
-		Alerts: journal.Alerts, Archives: journal.Archives, Firewall: journal.Firewall, FTS: new(uint64), Stats: new(uint64),
+		Alerts: files.Alerts, Archives: files.Archives, Firewall: files.Firewall, FTS: new(uint64), Stats: new(uint64),
 	}
 	q, sizes := &m.Queues, &s.c.Settings.Options.Queues
 	q.Alerts.Size, q.Archives.Size, q.DBSync.Size, q.EventChannel.Size = sizes.Alerts, sizes.Archives, sizes.DBSync, sizes.Winevt

@@ -27,7 +27,7 @@ var senderFloods = status.Declaration{
 func (s *Service) maintain(ctx context.Context) {
 	for lifecycle.WaitTick(ctx, time.Second) {
 		if s.Running() {
-			if err := s.output.Journal().Sync(); err != nil {
+			if err := s.output.Writer().Sync(); err != nil {
 				s.diskFailures.Fail(s.log, slog.LevelError, "Can't write log files to disk; a power failure would lose their records.", slog.Any("err", err))
 			}
 		}
@@ -77,7 +77,7 @@ func (s *Service) saveMemory() error {
 	s.using.Lock()
 	defer s.using.Unlock()
 	defer s.pause()()
-	if !s.output.Journal().Commit() {
+	if !s.output.Writer().Commit() {
 		return nil
 	}
 	return s.spool.SaveMemory(s.memory.Snapshot())
@@ -107,7 +107,7 @@ func (s *Service) watchOutput(ctx context.Context) error {
 		case <-lifecycle.Tick(time.Second): // a write that hangs isn't reported
 		case <-s.reported:
 		}
-		s.setStalled(s.output.Journal().Failure() != nil)
+		s.setStalled(s.output.Writer().Failure() != nil)
 	}
 }
 

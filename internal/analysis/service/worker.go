@@ -139,7 +139,7 @@ func (w *worker) useIdleTime() bool {
 func (w *worker) rest() {
 	s := w.service
 	if s.spool.Rest(w.index) {
-		s.output.Journal().NoteIdle()
+		s.output.Writer().NoteIdle()
 	}
 	w.isResting.Store(true)
 	defer w.isResting.Store(false)
@@ -202,7 +202,7 @@ func (w *worker) advance(a *analyser) {
 	w.writeJudged()
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
-	if a.engine.HasSightings() && w.service.output.Journal().Commit() {
+	if a.engine.HasSightings() && w.service.output.Writer().Commit() {
 		a.engine.ShareSightings()
 	}
 	w.service.worked.Add(int64(time.Since(start)))

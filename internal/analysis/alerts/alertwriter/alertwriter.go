@@ -2,7 +2,7 @@
 // firewall log. It names and rotates them as a Wazuh 4.7.5 manager does. It also fills
 // in each alert's position, the file offset that is part of the alert's id.
 //
-// Workers render records into their own batches and append these to the journal. A few
+// Workers render records into their own batches and append these to the writer. A few
 // milliseconds later it commits the buffered records, and then writes all files at once.
 //
 // If a folder can't be written, for instance on a full disk, records are buffered in
@@ -27,7 +27,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// Options configures a Journal.
+// Options configures a Writer.
 type Options struct {
 	Dir string // the installation's logs directory
 
@@ -71,8 +71,8 @@ const (
 	retryInterval = time.Second           // pause after a failed write
 )
 
-// Journal writes the files. It is safe for concurrent use.
-type Journal struct {
+// Writer writes the files. It is safe for concurrent use.
+type Writer struct {
 	o       Options
 	folders []*folder
 	files   []*file // in the order of the Files constants; Use holds io and mu to change it
@@ -90,15 +90,15 @@ type Journal struct {
 	commitErr     error  // why the last commit failed, or nil
 	isInterrupted bool   // see Interrupt
 
-	wake    chan struct{} // tells the writer that there is data to write
-	hurry   chan struct{} // tells the writer that a folder's buffer has reached flushSize
-	idle    chan struct{} // tells the writer that no more data is about to come
+	wake    chan struct{} // tells run that there is data to write
+	hurry   chan struct{} // tells run that a folder's buffer has reached flushSize
+	idle    chan struct{} // tells run that no more data is about to come
 	stop    chan struct{}
 	done    sync.WaitGroup
 	closing sync.Once
 }
 
-// Stats counts records since the journal was opened.
+// Stats counts records since the writer was opened.
 type Stats struct {
 	Alerts, Archives, Firewall       uint64 // records written
 	DroppedArchives, DroppedFirewall uint64 // records dropped because the buffer stayed full
@@ -107,7 +107,7 @@ type Stats struct {
 // Open opens the files for the day on which now falls, and appends to any that exist.
 // If a crash left the last line of a file unfinished, Open removes the line from
 // alerts.json and archives.json. In the other files it adds the missing newline.
-func Open(o Options, now time.Time) (*Journal, error) {
+func Open(o Options, now time.Time) (*Writer, error) {
 	if o.Zone == nil {
 		o.Zone = time.Local
 	}
@@ -123,30 +123,30 @@ func Open(o Options, now time.Time) (*Journal, error) {
 	if o.Report == nil {
 		o.Report = func(string, error) {}
 	}
-	j := &Journal{
+	w := &Writer{
 		o:     o,
 		wake:  make(chan struct{}, 1),
 		hurry: make(chan struct{}, 1),
 		idle:  make(chan struct{}, 1),
 		stop:  make(chan struct{}),
 	}
-	j.folders = []*folder{{name: "alerts"}, {name: "archives"}, {name: "firewall"}}
-	if err := j.Use(o, now); err != nil {
+	w.folders = []*folder{{name: "alerts"}, {name: "archives"}, {name: "firewall"}}
+	if err := w.Use(o, now); err != nil {
 		return nil, err
 	}
-	j.done.Go(j.run)
-	return j, nil
+	w.done.Go(w.run)
+	return w, nil
 }
 
 // Use switches to the files that o.Use selects, and to o's rules of rotation. No Append may
 // run meanwhile. After an error nothing has changed.
-func (j *Journal) Use(o Options, now time.Time) error {
-	j.flush()
-	j.io.Lock()
-	defer j.io.Unlock()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	files, leaving := j.arrange(o.Use), slices.Clone(j.files)
+func (w *Writer) Use(o Options, now time.Time) error {
+	w.flush()
+	w.io.Lock()
+	defer w.io.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	files, leaving := w.arrange(o.Use), slices.Clone(w.files)
 	kept := make([]*file, len(files))
 	for i, f := range files {
 		if at := slices.IndexFunc(leaving, func(old *file) bool { return old.kind == f.kind }); at >= 0 {
@@ -163,7 +163,7 @@ func (j *Journal) Use(o Options, now time.Time) error {
 		if kept[i] != nil {
 			continue
 		}
-		if err := j.openDay(f, now); err != nil {
+		if err := w.openDay(f, now); err != nil {
 			for _, opened := range files {
 				opened.folder.waiting -= len(opened.waiting)
 			}
@@ -176,20 +176,20 @@ func (j *Journal) Use(o Options, now time.Time) error {
 		}
 	}
 	if err := closeFiles(leaving); err != nil {
-		j.o.Log.Warn("Closing a log file failed.", "err", err)
+		w.o.Log.Warn("Closing a log file failed.", "err", err)
 	}
-	j.files, j.o.RotateInterval, j.o.MaxSize, j.o.MinRotateInterval = files, o.RotateInterval, o.MaxSize, o.MinRotateInterval
+	w.files, w.o.RotateInterval, w.o.MaxSize, w.o.MinRotateInterval = files, o.RotateInterval, o.MaxSize, o.MinRotateInterval
 	return nil
 }
 
 // NoteIdle says that no further Append is about to follow, so the buffered records needn't wait.
-func (j *Journal) NoteIdle() { wakeup.Notify(j.idle) }
+func (w *Writer) NoteIdle() { wakeup.Notify(w.idle) }
 
 // Stats returns the counters.
-func (j *Journal) Stats() Stats {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	alerts, archives, firewall := j.folders[0], j.folders[1], j.folders[2]
+func (w *Writer) Stats() Stats {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	alerts, archives, firewall := w.folders[0], w.folders[1], w.folders[2]
 	return Stats{
 		Alerts: alerts.written, Archives: archives.written, Firewall: firewall.written,
 		DroppedArchives: archives.dropped, DroppedFirewall: firewall.dropped,
@@ -198,22 +198,22 @@ func (j *Journal) Stats() Stats {
 
 // Position returns the file offset of the last alert. The ids of archived events and of
 // logtest output end with this number.
-func (j *Journal) Position() int64 {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	return j.position
+func (w *Writer) Position() int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.position
 }
 
 // Close writes the buffered records and closes the files. It doesn't retry a failed write: the
 // next start writes the committed records, and analyses the other events again. Append must not
 // be called afterwards.
-func (j *Journal) Close() error {
+func (w *Writer) Close() error {
 	var err error
-	j.closing.Do(func() {
-		close(j.stop)
-		j.done.Wait()
-		j.flush()
-		err = errors.Join(j.Sync(), closeFiles(j.files))
+	w.closing.Do(func() {
+		close(w.stop)
+		w.done.Wait()
+		w.flush()
+		err = errors.Join(w.Sync(), closeFiles(w.files))
 	})
 	return err
 }

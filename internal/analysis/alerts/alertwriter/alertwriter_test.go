@@ -19,23 +19,23 @@ import (
 
 const allFiles = AlertsLog | AlertsJSON | ArchivesLog | ArchivesJSON | FirewallLog
 
-// evening is a minute before midnight. Tests pass it to the journal as the current
+// evening is a minute before midnight. Tests pass it to the writer as the current
 // time.
 var evening = time.Date(2026, 12, 18, 23, 59, 0, 0, time.UTC)
 
-func open(t *testing.T, o Options, now time.Time) *Journal {
+func open(t *testing.T, o Options, now time.Time) *Writer {
 	t.Helper()
 	o.Zone = time.UTC
-	j, err := Open(o, now)
+	w, err := Open(o, now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return j
+	return w
 }
 
-func closeJournal(t *testing.T, j *Journal) {
+func closeWriter(t *testing.T, w *Writer) {
 	t.Helper()
-	if err := j.Close(); err != nil {
+	if err := w.Close(); err != nil {
 		t.Error(err)
 	}
 }
@@ -64,23 +64,23 @@ func checkFiles(t *testing.T, dir string, want map[string]string) {
 	}
 }
 
-func TestJournal_Positions(t *testing.T) {
+func TestWriter_Positions(t *testing.T) {
 	dir := t.TempDir()
-	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
+	w := open(t, Options{Dir: dir, Use: allFiles}, evening)
 	var b Batch
 	addAlert(&b, "one")
 	b.Text = append(b.Text, "line\n"...)
 	b.End(ArchivesLog, -1)
-	j.Append(&b)
+	w.Append(&b)
 	addAlert(&b, "two")
 	b.Text = append(b.Text, "{}\n"...) // an archived event without alert
 	b.End(ArchivesJSON, len(b.Text)-2)
-	j.Append(&b)
-	if got := j.Position(); got != 8 {
+	w.Append(&b)
+	if got := w.Position(); got != 8 {
 		t.Errorf("position %d, want 8", got)
 	}
-	closeJournal(t, j)
-	if got, want := j.Stats(), (Stats{Alerts: 2, Archives: 1}); got != want {
+	closeWriter(t, w)
+	if got, want := w.Stats(), (Stats{Alerts: 2, Archives: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 	checkFiles(t, dir, map[string]string{
@@ -102,16 +102,16 @@ func TestJournal_Positions(t *testing.T) {
 }
 
 // If alerts.log is disabled, alert ids use the offset in alerts.json instead.
-func TestJournal_PositionsWithoutLog(t *testing.T) {
+func TestWriter_PositionsWithoutLog(t *testing.T) {
 	dir := t.TempDir()
-	j := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
+	w := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
 	var b Batch
 	for range 2 {
 		b.Text = append(b.Text, "{}\n"...)
 		b.End(AlertsJSON, len(b.Text)-2)
 	}
-	j.Append(&b)
-	closeJournal(t, j)
+	w.Append(&b)
+	closeWriter(t, w)
 	checkFiles(t, dir, map[string]string{"alerts/alerts.json": "{0}\n{4}\n", "alerts/alerts.log": ""})
 	if _, err := os.Stat(filepath.Join(dir, "archives/archives.json")); !os.IsNotExist(err) {
 		t.Errorf("archives.json is there: %v", err)
@@ -133,11 +133,11 @@ func TestOpen_Continues(t *testing.T) {
 			dir := t.TempDir()
 			write(t, filepath.Join(dir, "alerts/2026/Dec/ossec-alerts-18.log"), "<0>unfinished rec")
 			write(t, filepath.Join(dir, c.file), c.before)
-			j := open(t, Options{Dir: dir, Use: allFiles}, evening)
+			w := open(t, Options{Dir: dir, Use: allFiles}, evening)
 			var b Batch
 			addAlert(&b, "next")
-			j.Append(&b)
-			closeJournal(t, j)
+			w.Append(&b)
+			closeWriter(t, w)
 			checkFiles(t, dir, map[string]string{c.file: c.after, "alerts/alerts.log": "<0>unfinished rec\n\n<19>next\n\n"})
 		})
 	}
@@ -181,14 +181,14 @@ func TestRotate(t *testing.T) {
 			for _, number := range c.there {
 				write(t, name(number), "old\n\n")
 			}
-			j := open(t, c.o, evening)
+			w := open(t, c.o, evening)
 			for _, s := range c.steps {
 				var b Batch
 				for range s.alerts {
 					addAlert(&b, "x")
 				}
-				j.Append(&b)
-				j.Rotate(evening.Add(s.after))
+				w.Append(&b)
+				w.Rotate(evening.Add(s.after))
 				latest, err := os.Stat(name(s.latest))
 				if err != nil {
 					t.Fatal(err)
@@ -197,7 +197,7 @@ func TestRotate(t *testing.T) {
 					t.Errorf("after %v: alerts.log isn't %s: %v", s.after, s.latest, err)
 				}
 			}
-			closeJournal(t, j)
+			closeWriter(t, w)
 		})
 	}
 }
@@ -206,14 +206,14 @@ func TestRotate(t *testing.T) {
 // files that are empty.
 func TestRotate_DayChange(t *testing.T) {
 	dir := t.TempDir()
-	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
+	w := open(t, Options{Dir: dir, Use: allFiles}, evening)
 	var b Batch
 	addAlert(&b, "old")
-	j.Append(&b)
-	j.Rotate(evening.Add(time.Minute))
+	w.Append(&b)
+	w.Rotate(evening.Add(time.Minute))
 	addAlert(&b, "new")
-	j.Append(&b)
-	closeJournal(t, j)
+	w.Append(&b)
+	closeWriter(t, w)
 	checkFiles(t, dir, map[string]string{
 		"alerts/2026/Dec/ossec-alerts-18.log":     "<0>old\n\n",
 		"alerts/2026/Dec/ossec-alerts-19.log":     "<0>new\n\n",
@@ -229,12 +229,12 @@ func TestRotate_DayChange(t *testing.T) {
 // recreated files.
 func TestFlush_DeletedFiles(t *testing.T) {
 	dir := t.TempDir()
-	j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON}, evening)
+	w := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON}, evening)
 	var b Batch
 	record := func(text string) {
 		addAlert(&b, text)
-		j.Append(&b)
-		if waiting, ok := j.flush(); waiting || !ok {
+		w.Append(&b)
+		if waiting, ok := w.flush(); waiting || !ok {
 			t.Error("records wait")
 		}
 	}
@@ -245,7 +245,7 @@ func TestFlush_DeletedFiles(t *testing.T) {
 		}
 	}
 	record("two")
-	closeJournal(t, j)
+	closeWriter(t, w)
 	checkFiles(t, dir, map[string]string{
 		"alerts/alerts.log":                    "<0>one\n\n<8>two\n\n",
 		"alerts/alerts.json":                   "{8}\n",
@@ -255,22 +255,22 @@ func TestFlush_DeletedFiles(t *testing.T) {
 
 func TestRotate_Refused(t *testing.T) {
 	dir := t.TempDir()
-	j := open(t, Options{Dir: dir, Use: allFiles}, evening)
+	w := open(t, Options{Dir: dir, Use: allFiles}, evening)
 	write(t, filepath.Join(dir, "alerts/2027"), "a file in the place of a directory")
 	newYear := evening.AddDate(0, 0, 14)
 	var b Batch
 	addAlert(&b, "one")
-	j.Append(&b)
-	j.Rotate(newYear)
+	w.Append(&b)
+	w.Rotate(newYear)
 	addAlert(&b, "two")
-	j.Append(&b)
+	w.Append(&b)
 	if err := os.Remove(filepath.Join(dir, "alerts/2027")); err != nil {
 		t.Fatal(err)
 	}
-	j.Rotate(newYear)
+	w.Rotate(newYear)
 	addAlert(&b, "three")
-	j.Append(&b)
-	closeJournal(t, j)
+	w.Append(&b)
+	closeWriter(t, w)
 	checkFiles(t, dir, map[string]string{
 		"alerts/2026/Dec/ossec-alerts-18.log": "<0>one\n\n<8>two\n\n",
 		"alerts/2027/Jan/ossec-alerts-01.log": "<0>three\n\n",
@@ -280,11 +280,11 @@ func TestRotate_Refused(t *testing.T) {
 func TestAppend_ReadableSoon(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		j := open(t, Options{Dir: dir, Use: allFiles}, evening)
+		w := open(t, Options{Dir: dir, Use: allFiles}, evening)
 		var b Batch
 		for i := range 20 {
 			addAlert(&b, "x")
-			j.Append(&b)
+			w.Append(&b)
 			time.Sleep(flushInterval + time.Millisecond)
 			synctest.Wait()
 			text, err := os.ReadFile(filepath.Join(dir, "alerts/alerts.json"))
@@ -293,33 +293,33 @@ func TestAppend_ReadableSoon(t *testing.T) {
 			}
 			time.Sleep(time.Duration(i) * time.Millisecond)
 		}
-		closeJournal(t, j)
+		closeWriter(t, w)
 	})
 }
 
 // fill makes writes to a folder fail as on a full disk, until the returned function is
 // called.
-func fill(t *testing.T, j *Journal, folder string) (free func()) {
+func fill(t *testing.T, w *Writer, folder string) (free func()) {
 	t.Helper()
-	return breakFolder(t, j, folder, os.O_WRONLY)
+	return breakFolder(t, w, folder, os.O_WRONLY)
 }
 
 // breakFolder is like fill, but with os.O_RDONLY the writes fail for another reason than a full disk.
-func breakFolder(t *testing.T, j *Journal, folder string, flag int) (free func()) {
+func breakFolder(t *testing.T, w *Writer, folder string, flag int) (free func()) {
 	t.Helper()
 	full, err := os.OpenFile(need.DevFull.Require(t), flag, 0)
 	check.Must(t, err)
-	j.io.Lock()
-	defer j.io.Unlock()
+	w.io.Lock()
+	defer w.io.Unlock()
 	files := map[*file]*os.File{}
-	for _, f := range j.files {
+	for _, f := range w.files {
 		if f.folder.name == folder {
 			files[f], f.open = f.open, full
 		}
 	}
 	return func() {
-		j.io.Lock()
-		defer j.io.Unlock()
+		w.io.Lock()
+		defer w.io.Unlock()
 		for f, open := range files {
 			f.open = open
 		}
@@ -334,23 +334,23 @@ func TestAppend_DropsArchives(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		var reports []string
-		j := open(t, Options{
+		w := open(t, Options{
 			Dir: dir, Use: AlertsLog | AlertsJSON | ArchivesJSON, Buffer: 20, DropAfter: 30 * time.Second,
 			Report: func(folder string, err error) { reports = append(reports, fmt.Sprint(folder, " ", err)) },
 		}, evening)
-		free := breakFolder(t, j, "archives", os.O_RDONLY)
+		free := breakFolder(t, w, "archives", os.O_RDONLY)
 		begin := time.Now()
 		var b Batch
 		for range 7 { // 5 archived events fill the buffer
 			addAlert(&b, "0123456789")
-			j.Append(&b)
+			w.Append(&b)
 		}
-		if wait := time.Since(begin); wait < 30*time.Second || wait > 35*time.Second || j.Failure() != nil {
-			t.Errorf("records waited %v; failure: %v", wait, j.Failure())
+		if wait := time.Since(begin); wait < 30*time.Second || wait > 35*time.Second || w.Failure() != nil {
+			t.Errorf("records waited %v; failure: %v", wait, w.Failure())
 		}
 		free()
-		closeJournal(t, j)
-		if got := j.Stats(); got.Alerts != 7 || got.Archives != 5 || got.DroppedArchives != 2 {
+		closeWriter(t, w)
+		if got := w.Stats(); got.Alerts != 7 || got.Archives != 5 || got.DroppedArchives != 2 {
 			t.Errorf("%+v", got)
 		}
 		if len(reports) != 3 || !strings.Contains(reports[1], "records are lost") || reports[2] != "archives <nil>" {
@@ -364,10 +364,10 @@ func TestAppend_DiskFull(t *testing.T) {
 	for _, folder := range []string{"alerts", "archives"} {
 		dir := t.TempDir()
 		synctest.Test(t, func(t *testing.T) {
-			j := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON | ArchivesJSON, Buffer: 20}, evening)
-			free := fill(t, j, folder)
+			w := open(t, Options{Dir: dir, Use: AlertsLog | AlertsJSON | ArchivesJSON, Buffer: 20}, evening)
+			free := fill(t, w, folder)
 			time.AfterFunc(5*time.Minute, func() {
-				if err := j.Failure(); err == nil || !strings.Contains(err.Error(), "no space left") {
+				if err := w.Failure(); err == nil || !strings.Contains(err.Error(), "no space left") {
 					t.Errorf("%s: the failure is %v", folder, err)
 				}
 				free()
@@ -375,11 +375,11 @@ func TestAppend_DiskFull(t *testing.T) {
 			var b Batch
 			for range 20 {
 				addAlert(&b, "x")
-				j.Append(&b)
+				w.Append(&b)
 			}
-			closeJournal(t, j)
-			if got := j.Stats(); got != (Stats{Alerts: 20, Archives: 20}) || j.Failure() != nil {
-				t.Errorf("%s: %+v, %v", folder, got, j.Failure())
+			closeWriter(t, w)
+			if got := w.Stats(); got != (Stats{Alerts: 20, Archives: 20}) || w.Failure() != nil {
+				t.Errorf("%s: %+v, %v", folder, got, w.Failure())
 			}
 		})
 	}
@@ -391,7 +391,7 @@ func TestCommit_PrecedesWrites(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var failing atomic.Bool
 		committed := map[string]string{}
-		j := open(t, Options{Dir: dir, Use: AlertsLog, Commit: func(_ []spool.Ticket, changes []byte, outputs []spool.Output) error {
+		w := open(t, Options{Dir: dir, Use: AlertsLog, Commit: func(_ []spool.Ticket, changes []byte, outputs []spool.Output) error {
 			if failing.Load() {
 				return os.ErrPermission
 			}
@@ -407,22 +407,22 @@ func TestCommit_PrecedesWrites(t *testing.T) {
 		failing.Store(true)
 		b := Batch{Changes: []byte("1")}
 		addAlert(&b, "one")
-		j.Append(&b)
+		w.Append(&b)
 		synctest.Wait()
-		j.Rotate(evening.Add(time.Minute))
+		w.Rotate(evening.Add(time.Minute))
 		checkFiles(t, dir, map[string]string{"alerts/alerts.log": ""})
-		j.Interrupt()
-		if j.Commit() || j.Failure() == nil {
+		w.Interrupt()
+		if w.Commit() || w.Failure() == nil {
 			t.Error("the failure isn't reported")
 		}
 		failing.Store(false)
 		b.Changes = []byte("2")
 		addAlert(&b, "two")
-		j.Append(&b)
-		j.Rotate(evening.Add(time.Minute))
+		w.Append(&b)
+		w.Rotate(evening.Add(time.Minute))
 		addAlert(&b, "three")
-		j.Append(&b)
-		closeJournal(t, j)
+		w.Append(&b)
+		closeWriter(t, w)
 		want := map[string]string{"changes": "12", "ossec-alerts-18.log": "<0>one\n\n<8>two\n\n", "ossec-alerts-19.log": "<0>three\n\n"}
 		if !maps.Equal(committed, want) {
 			t.Errorf("committed %q", committed)
@@ -435,17 +435,17 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
 		var blocked status.Stopwatch
-		j := open(t, Options{Dir: dir, Use: allFiles, Buffer: 10, Blocked: &blocked}, evening)
-		free := fill(t, j, "alerts")
+		w := open(t, Options{Dir: dir, Use: allFiles, Buffer: 10, Blocked: &blocked}, evening)
+		free := fill(t, w, "alerts")
 		time.AfterFunc(5*time.Second, free)
 		var b Batch
 		for range 5 {
 			addAlert(&b, "x")
 			addAlert(&b, "y")
-			j.Append(&b)
+			w.Append(&b)
 		}
-		closeJournal(t, j)
-		if got := j.Stats(); got.Alerts != 10 {
+		closeWriter(t, w)
+		if got := w.Stats(); got.Alerts != 10 {
 			t.Errorf("%+v, want 10 alerts", got)
 		}
 		if wait := blocked.Total(); wait < 4*time.Second || wait > 7*time.Second {
@@ -456,8 +456,8 @@ func TestAppend_ResumesWhenWritable(t *testing.T) {
 
 func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		j := open(t, Options{Dir: t.TempDir(), Use: AlertsLog}, evening)
-		defer closeJournal(t, j)
+		w := open(t, Options{Dir: t.TempDir(), Use: AlertsLog}, evening)
+		defer closeWriter(t, w)
 		for i, step := range []struct {
 			pause   time.Duration
 			written uint64
@@ -465,11 +465,11 @@ func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
 			time.Sleep(step.pause)
 			var b Batch
 			addAlert(&b, "text")
-			j.Append(&b)
-			j.NoteIdle()
+			w.Append(&b)
+			w.NoteIdle()
 			synctest.Wait()
-			if j.Stats().Alerts != step.written {
-				t.Errorf("step %d: %d alerts are written, want %d", i, j.Stats().Alerts, step.written)
+			if w.Stats().Alerts != step.written {
+				t.Errorf("step %d: %d alerts are written, want %d", i, w.Stats().Alerts, step.written)
 			}
 		}
 	})

@@ -23,48 +23,48 @@ type place struct {
 
 // Append buffers the records of b for writing and empties b. It blocks only while the
 // buffer of one of their folders is full, or commits fail.
-func (j *Journal) Append(b *Batch) {
+func (w *Writer) Append(b *Batch) {
 	if b.IsEmpty() {
 		return
 	}
-	j.mu.Lock()
-	full := j.waitForRoom(b.files)
-	j.number(b)
+	w.mu.Lock()
+	full := w.waitForRoom(b.files)
+	w.number(b)
 	shouldFlush := false
 	var lossy []*folder
-	for _, f := range j.files {
+	for _, f := range w.files {
 		folder := f.folder
 		switch {
 		case b.files&f.kind == 0:
 		case full&f.kind == 0:
-			j.reserve(f, b)
+			w.reserve(f, b)
 		case f.drop(b):
 			lossy = append(lossy, folder)
 		}
 		shouldFlush = shouldFlush || folder.waiting >= flushSize && folder.failing == nil
 	}
-	j.queued.add(commit{isDue: true, finished: b.Finished, changes: b.Changes})
-	j.copying.Add(1)
-	j.mu.Unlock()
+	w.queued.add(commit{isDue: true, finished: b.Finished, changes: b.Changes})
+	w.copying.Add(1)
+	w.mu.Unlock()
 
-	j.fill(b)
+	w.fill(b)
 	for _, folder := range lossy {
-		j.reportLoss(folder)
+		w.reportLoss(folder)
 	}
 	b.reset()
-	wakeup.Notify(j.wake)
+	wakeup.Notify(w.wake)
 	if shouldFlush {
-		wakeup.Notify(j.hurry)
+		wakeup.Notify(w.hurry)
 	}
 }
 
-// number gives each record of b its position. The caller holds j.mu.
-func (j *Journal) number(b *Batch) {
+// number gives each record of b its position. The caller holds w.mu.
+func (w *Writer) number(b *Batch) {
 	var (
 		numbered Files
 		next     int64
 	)
-	for _, f := range j.files {
+	for _, f := range w.files {
 		if f.givesPosition {
 			numbered, next = f.kind, f.cutBytes+f.size
 		}
@@ -72,24 +72,24 @@ func (j *Journal) number(b *Batch) {
 	for i := range b.records {
 		r := &b.records[i]
 		if r.files&numbered != 0 {
-			j.position = next
+			w.position = next
 		}
-		r.setPosition(j.position)
+		r.setPosition(w.position)
 		if r.files&numbered != 0 {
 			next += int64(r.size)
 		}
 		if r.files == 0 {
-			b.Marked = append(b.Marked, j.position)
+			b.Marked = append(b.Marked, w.position)
 		}
 	}
-	b.Position = j.position
+	b.Position = w.position
 }
 
-// reserve gives b a place in f's buffer. The caller holds j.mu.
-func (j *Journal) reserve(f *file, b *Batch) {
+// reserve gives b a place in f's buffer. The caller holds w.mu.
+func (w *Writer) reserve(f *file, b *Batch) {
 	count, size := b.measure(f.kind)
 	p := place{kind: f.kind, offset: f.size, notes: f.notes}
-	p.text = j.extend(f, size)
+	p.text = w.extend(f, size)
 	b.places = append(b.places, p)
 	f.queued.count += count
 	if f.givesPosition {
@@ -97,11 +97,11 @@ func (j *Journal) reserve(f *file, b *Batch) {
 	}
 }
 
-// extend adds room at the end of f's buffer, and returns it. The caller holds j.mu.
-func (j *Journal) extend(f *file, size int) []byte {
+// extend adds room at the end of f's buffer, and returns it. The caller holds w.mu.
+func (w *Writer) extend(f *file, size int) []byte {
 	start := len(f.waiting)
 	if start+size > cap(f.waiting) {
-		j.copying.Wait()
+		w.copying.Wait()
 		f.waiting = slices.Grow(f.waiting, max(size, start/2))
 	}
 	f.waiting = f.waiting[:start+size]
@@ -125,8 +125,8 @@ func (f *file) drop(b *Batch) (isFirst bool) {
 }
 
 // fill copies the records of b to their places, and passes their drafts to the index.
-func (j *Journal) fill(b *Batch) {
-	defer j.copying.Done()
+func (w *Writer) fill(b *Batch) {
+	defer w.copying.Done()
 	for _, p := range b.places {
 		text := p.text[:0]
 		for _, r := range b.records {
@@ -145,49 +145,49 @@ func (j *Journal) fill(b *Batch) {
 }
 
 // reportLoss logs and reports that a folder has started dropping records.
-func (j *Journal) reportLoss(f *folder) {
-	j.mu.Lock()
+func (w *Writer) reportLoss(f *folder) {
+	w.mu.Lock()
 	cause := f.err
-	j.mu.Unlock()
+	w.mu.Unlock()
 	if cause == nil { // writing has just recovered
 		return
 	}
-	j.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
+	w.o.Log.Error("Log files have been unwritable for too long; dropping new records until writing works again.",
 		"folder", f.name, "err", cause)
-	j.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
+	w.o.Report(f.name, fmt.Errorf("records are lost: %w", cause))
 }
 
 // waitForRoom blocks until the given files have buffer space. It stops waiting for a folder
 // that may drop records, once no write has succeeded for Options.DropAfter. It returns the
 // files whose records must be dropped.
-func (j *Journal) waitForRoom(files Files) (full Files) {
+func (w *Writer) waitForRoom(files Files) (full Files) {
 	for {
 		full = 0
-		mustWait := j.commitErr != nil
-		for _, f := range j.files {
+		mustWait := w.commitErr != nil
+		for _, f := range w.files {
 			switch {
-			case files&f.kind == 0 || !f.folder.full(j.o.Buffer):
-			case f.folder.mayDrop && time.Since(f.folder.progress) >= j.o.DropAfter:
+			case files&f.kind == 0 || !f.folder.full(w.o.Buffer):
+			case f.folder.mayDrop && time.Since(f.folder.progress) >= w.o.DropAfter:
 				full |= f.kind
 			default:
 				mustWait = true
 			}
 		}
-		if !mustWait || j.isInterrupted {
+		if !mustWait || w.isInterrupted {
 			return full
 		}
-		room := j.room.Next()
-		j.mu.Unlock()
-		j.sleep(retryInterval, room)
-		j.mu.Lock()
+		room := w.room.Next()
+		w.mu.Unlock()
+		w.sleep(retryInterval, room)
+		w.mu.Lock()
 	}
 }
 
 // sleep waits until room is signalled or the limit has passed.
-func (j *Journal) sleep(limit time.Duration, room <-chan struct{}) {
-	if j.o.Blocked != nil {
-		j.o.Blocked.Start()
-		defer j.o.Blocked.Stop()
+func (w *Writer) sleep(limit time.Duration, room <-chan struct{}) {
+	if w.o.Blocked != nil {
+		w.o.Blocked.Start()
+		defer w.o.Blocked.Stop()
 	}
 	timer := time.NewTimer(limit)
 	defer timer.Stop()

@@ -23,12 +23,12 @@ const (
 )
 
 // Batch collects the records of one worker. To add a record, append it to Text and call
-// End. Journal.Append consumes the records and empties the batch.
+// End. Writer.Append consumes the records and empties the batch.
 type Batch struct {
 	Text        []byte
 	OldestAlert time.Time // arrival time of the first alert's event, for Options.Metrics
-	Position    int64     // set by Journal.Append: file offset of the last alert in this or an earlier batch
-	Marked      []int64   // Journal.Append adds a position for each call of Mark
+	Position    int64     // set by Writer.Append: file offset of the last alert in this or an earlier batch
+	Marked      []int64   // Writer.Append adds a position for each call of Mark
 
 	// Finished and Changes are committed together with the records; see Options.Commit.
 	Finished []spool.Ticket
@@ -103,7 +103,7 @@ func (b *Batch) measure(kind Files) (count, size int) {
 	return count, size
 }
 
-// Mark adds a record for no file, at which Journal.Append notes the position of the last alert.
+// Mark adds a record for no file, at which Writer.Append notes the position of the last alert.
 func (b *Batch) Mark() { b.End(0, -1) }
 
 // Cut discards the bytes appended to Text since the last End.
@@ -117,7 +117,7 @@ func (b *Batch) ended() int {
 	return b.records[len(b.records)-1].end
 }
 
-// IsEmpty reports whether Journal.Append would do nothing.
+// IsEmpty reports whether Writer.Append would do nothing.
 func (b *Batch) IsEmpty() bool { return len(b.records)+len(b.Finished)+len(b.Changes) == 0 }
 
 // Len returns the number of bytes in the batch.

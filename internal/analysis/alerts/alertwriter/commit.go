@@ -26,11 +26,11 @@ func (c *commit) add(more commit) {
 
 func (c *commit) reset() { *c = commit{finished: c.finished[:0], changes: emptied(c.changes)} }
 
-// stage moves all waiting data to the files' write buffers. The caller holds j.io and j.mu,
+// stage moves all waiting data to the files' write buffers. The caller holds w.io and w.mu,
 // and must commit before it writes.
-func (j *Journal) stage() {
-	j.copying.Wait()
-	for _, f := range j.files {
+func (w *Writer) stage() {
+	w.copying.Wait()
+	for _, f := range w.files {
 		if f.written == len(f.writing) {
 			f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
 		} else {
@@ -41,18 +41,18 @@ func (j *Journal) stage() {
 		f.pending.noteArrival(f.queued.oldest)
 		f.queued = records{}
 	}
-	j.staged.add(j.queued)
-	j.queued.reset()
+	w.staged.add(w.queued)
+	w.queued.reset()
 }
 
-// commit passes the staged events and all unwritten data to Options.Commit. The caller holds j.io.
-func (j *Journal) commit() error {
-	if j.staged.isDue && j.o.Commit != nil {
-		if err := j.checkRoomForCommit(); err != nil {
+// commit passes the staged events and all unwritten data to Options.Commit. The caller holds w.io.
+func (w *Writer) commit() error {
+	if w.staged.isDue && w.o.Commit != nil {
+		if err := w.checkRoomForCommit(); err != nil {
 			return err
 		}
 		var outputs []spool.Output
-		for _, f := range j.files {
+		for _, f := range w.files {
 			if f.written == len(f.writing) {
 				continue
 			}
@@ -62,31 +62,31 @@ func (j *Journal) commit() error {
 			}
 			outputs = append(outputs, spool.Output{Path: f.path, Offset: size, Data: f.writing[f.written:]})
 		}
-		if err := j.o.Commit(j.staged.finished, j.staged.changes, outputs); err != nil {
+		if err := w.o.Commit(w.staged.finished, w.staged.changes, outputs); err != nil {
 			return err
 		}
 	}
-	j.staged.reset()
+	w.staged.reset()
 	return nil
 }
 
 // accountCommit records the result of a commit. It is used like account.
-func (j *Journal) accountCommit(err error) (report func()) {
-	hadFailed, alerts := j.commitErr != nil, j.folders[0]
-	j.commitErr = err
+func (w *Writer) accountCommit(err error) (report func()) {
+	hadFailed, alerts := w.commitErr != nil, w.folders[0]
+	w.commitErr = err
 	switch {
 	case err != nil && !hadFailed:
 		return func() {
-			j.o.Log.Error("Can't write log files; events wait. Free disk space or fix the directory's permissions.", "folder", alerts.name, "err", err)
-			j.o.Report(alerts.name, err)
+			w.o.Log.Error("Can't write log files; events wait. Free disk space or fix the directory's permissions.", "folder", alerts.name, "err", err)
+			w.o.Report(alerts.name, err)
 		}
 	case err == nil && hadFailed:
-		j.room.Notify()
+		w.room.Notify()
 		remaining := alerts.err
 		return func() {
-			j.o.Report(alerts.name, remaining)
+			w.o.Report(alerts.name, remaining)
 			if remaining == nil {
-				j.o.Log.Info("Log files can be written again.", "folder", alerts.name)
+				w.o.Log.Info("Log files can be written again.", "folder", alerts.name)
 			}
 		}
 	}
@@ -95,52 +95,52 @@ func (j *Journal) accountCommit(err error) (report func()) {
 
 // Commit waits until all batches appended so far are committed, so that their events can't
 // be analysed again. It returns false if commits fail and Interrupt has been called.
-func (j *Journal) Commit() bool {
+func (w *Writer) Commit() bool {
 	for {
-		j.flush()
-		j.mu.Lock()
-		err, isInterrupted, room := j.commitErr, j.isInterrupted, j.room.Next()
-		j.mu.Unlock()
+		w.flush()
+		w.mu.Lock()
+		err, isInterrupted, room := w.commitErr, w.isInterrupted, w.room.Next()
+		w.mu.Unlock()
 		if err == nil || isInterrupted {
 			return err == nil
 		}
-		j.sleep(retryInterval, room)
+		w.sleep(retryInterval, room)
 	}
 }
 
 // Interrupt makes Append and Commit stop waiting for the disk, now and later.
-func (j *Journal) Interrupt() {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.isInterrupted = true
-	j.room.Notify()
+func (w *Writer) Interrupt() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.isInterrupted = true
+	w.room.Notify()
 }
 
 // Failure returns why alerts can't be written, or nil.
-func (j *Journal) Failure() error {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for _, f := range j.folders {
+func (w *Writer) Failure() error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, f := range w.folders {
 		if f.err != nil && !f.mayDrop {
 			return f.err
 		}
 	}
-	if alerts := j.folders[0]; j.commitErr == nil && alerts.waiting > 0 && time.Since(alerts.progress) > j.o.DropAfter {
-		return fmt.Errorf("a write has been hanging for over %v", j.o.DropAfter)
+	if alerts := w.folders[0]; w.commitErr == nil && alerts.waiting > 0 && time.Since(alerts.progress) > w.o.DropAfter {
+		return fmt.Errorf("a write has been hanging for over %v", w.o.DropAfter)
 	}
-	return j.commitErr
+	return w.commitErr
 }
 
 // Sync writes the files to disk, so that their records survive a power failure.
-func (j *Journal) Sync() (err error) {
+func (w *Writer) Sync() (err error) {
 	var dirty []*os.File
-	j.io.Lock()
-	for _, f := range j.files {
+	w.io.Lock()
+	for _, f := range w.files {
 		if f.isDirty {
 			dirty, f.isDirty = append(dirty, f.open), false
 		}
 	}
-	j.io.Unlock()
+	w.io.Unlock()
 	for _, file := range dirty {
 		if failed := spool.SyncFile(file); !errors.Is(failed, syscall.EINVAL) { // it may be a device
 			err = errors.Join(err, failed)

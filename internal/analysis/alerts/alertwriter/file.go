@@ -20,7 +20,7 @@ const (
 )
 
 // folder is one of logs/alerts, logs/archives and logs/firewall. Its fields are
-// guarded by Journal.mu.
+// guarded by Writer.mu.
 type folder struct {
 	name     string
 	waiting  int       // bytes buffered for the folder's files
@@ -35,7 +35,7 @@ type folder struct {
 
 func (f *folder) full(limit int) bool { return f.waiting >= limit }
 
-// file is one of the journal's output files, such as alerts.json, with its write
+// file is one of the writer's output files, such as alerts.json, with its write
 // buffers. It outlives rotations, which replace the file on disk.
 type file struct {
 	kind          Files
@@ -45,7 +45,7 @@ type file struct {
 	counts        bool   // this file's records go into the folder's counters; true for only one file per folder
 	givesPosition bool   // alert ids are built from the alert's byte offset in this file
 
-	// Guarded by Journal.io.
+	// Guarded by Writer.io.
 	open    *os.File
 	id      fs.FileInfo // identity of the open file
 	path    string
@@ -55,9 +55,9 @@ type file struct {
 	writing []byte    // data that is being written to the file; new data goes to waiting
 	written int       // how many bytes of that buffer have reached the file
 	pending records   // summary of the records in f.writing
-	isDirty bool      // written since the last Journal.Sync
+	isDirty bool      // written since the last Writer.Sync
 
-	// Guarded by Journal.mu.
+	// Guarded by Writer.mu.
 	size    int64 // file size in bytes, including data that is still buffered
 	waiting []byte
 	queued  records           // summary of the records in f.waiting
@@ -85,8 +85,8 @@ func (r *records) noteArrival(received time.Time) {
 
 // arrange returns the files to open. These are the files in use, plus every .log file,
 // because the .log files must exist even if nothing is written to them.
-func (j *Journal) arrange(use Files) []*file {
-	alerts, archives, firewall := j.folders[0], j.folders[1], j.folders[2]
+func (w *Writer) arrange(use Files) []*file {
+	alerts, archives, firewall := w.folders[0], w.folders[1], w.folders[2]
 	files := []*file{
 		{kind: AlertsLog, folder: alerts, series: dayfile.AlertsLog},
 		{kind: AlertsJSON, folder: alerts, series: dayfile.AlertsJSON},
@@ -114,23 +114,23 @@ func (j *Journal) arrange(use Files) []*file {
 // openDay opens f's file for the day on which now falls. Normally it appends to that day's
 // highest-numbered file. It starts a new file if the existing one exceeds Options.MaxSize,
 // or is already signed or compressed, as happens after the clock was set back.
-func (j *Journal) openDay(f *file, now time.Time) error {
-	number := j.lastNumber(f, now)
-	path := j.path(f, now, number)
+func (w *Writer) openDay(f *file, now time.Time) error {
+	number := w.lastNumber(f, now)
+	path := w.path(f, now, number)
 	info, err := os.Lstat(path)
-	isTooLarge := err == nil && j.o.MaxSize > 0 && info.Size() > j.o.MaxSize
-	isSigned := err == nil && exists(j.path(f, now, 0)+".sum")
+	isTooLarge := err == nil && w.o.MaxSize > 0 && info.Size() > w.o.MaxSize
+	isSigned := err == nil && exists(w.path(f, now, 0)+".sum")
 	if isTooLarge || isSigned || exists(path+".gz") {
 		number++
 	}
-	return j.openFile(f, now, number)
+	return w.openFile(f, now, number)
 }
 
 // lastNumber returns the highest number among a day's files. A retention may have deleted the first ones.
-func (j *Journal) lastNumber(f *file, now time.Time) (number int) {
-	today := j.idOf(now, 0)
+func (w *Writer) lastNumber(f *file, now time.Time) (number int) {
+	today := w.idOf(now, 0)
 	month := filepath.Dir(f.series.Name(today))
-	entries, _ := os.ReadDir(filepath.Dir(j.path(f, now, 0))) // opening the file reports the error
+	entries, _ := os.ReadDir(filepath.Dir(w.path(f, now, 0))) // opening the file reports the error
 	for _, entry := range entries {
 		if id, _, ok := f.series.Parse(month + "/" + entry.Name()); ok && id.Day == today.Day {
 			number = max(number, id.Number)
@@ -144,26 +144,26 @@ func exists(path string) bool {
 	return err == nil
 }
 
-func (j *Journal) path(f *file, now time.Time, number int) string {
-	return filepath.Join(j.o.Dir, f.folder.name, f.series.Name(j.idOf(now, number)))
+func (w *Writer) path(f *file, now time.Time, number int) string {
+	return filepath.Join(w.o.Dir, f.folder.name, f.series.Name(w.idOf(now, number)))
 }
 
-func (j *Journal) idOf(now time.Time, number int) dayfile.ID {
-	return dayfile.ID{Day: dayfile.DayOf(now.In(j.o.Zone)), Number: number}
+func (w *Writer) idOf(now time.Time, number int) dayfile.ID {
+	return dayfile.ID{Day: dayfile.DayOf(now.In(w.o.Zone)), Number: number}
 }
 
 // openFile opens a file for appending, makes it f's current file and points the link at
 // it. On failure the previous file stays open.
-func (j *Journal) openFile(f *file, now time.Time, number int) error {
-	path := j.path(f, now, number)
-	if err := j.makeDirectories(filepath.Dir(path)); err != nil {
+func (w *Writer) openFile(f *file, now time.Time, number int) error {
+	path := w.path(f, now, number)
+	if err := w.makeDirectories(filepath.Dir(path)); err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
 	open, err := owned.OpenFile(path, os.O_RDWR|os.O_APPEND|os.O_CREATE, fileMode)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
-	size, missing, err := j.repair(f, open)
+	size, missing, err := w.repair(f, open)
 	if err == nil && size == 0 {
 		err = open.Chmod(fileMode) // override the umask
 	}
@@ -172,30 +172,30 @@ func (j *Journal) openFile(f *file, now time.Time, number int) error {
 		id, err = open.Stat()
 	}
 	if err == nil {
-		err = replaceLink(path, filepath.Join(j.o.Dir, f.folder.name, f.link))
+		err = replaceLink(path, filepath.Join(w.o.Dir, f.folder.name, f.link))
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("open %s: %w", f.link, err), open.Close())
 	}
 	if f.open != nil {
 		if err := f.open.Close(); err != nil {
-			j.o.Log.Warn("Closing a log file failed.", "path", f.path, "err", err)
+			w.o.Log.Warn("Closing a log file failed.", "path", f.path, "err", err)
 		}
 	}
 	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
-	f.notes = j.o.Index.NoteOpened(f.series, j.idOf(now, number))
+	f.notes = w.o.Index.NoteOpened(f.series, w.idOf(now, number))
 	if missing != "" { // buffer the newlines that end a partial record; a direct write could fail on a full disk
-		copy(j.extend(f, len(missing)), missing)
-		wakeup.Notify(j.wake)
+		copy(w.extend(f, len(missing)), missing)
+		wakeup.Notify(w.wake)
 	}
 	return nil
 }
 
 // makeDirectories creates dir and its missing parents, up to Options.Dir.
-func (j *Journal) makeDirectories(dir string) error {
+func (w *Writer) makeDirectories(dir string) error {
 	err := owned.Mkdir(dir, directoryMode)
-	if errors.Is(err, fs.ErrNotExist) && dir != j.o.Dir {
-		if err := j.makeDirectories(filepath.Dir(dir)); err != nil {
+	if errors.Is(err, fs.ErrNotExist) && dir != w.o.Dir {
+		if err := w.makeDirectories(filepath.Dir(dir)); err != nil {
 			return err
 		}
 		err = owned.Mkdir(dir, directoryMode)

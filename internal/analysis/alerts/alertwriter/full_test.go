@@ -22,25 +22,25 @@ func TestFlush_DeletedOnAFullDisk(t *testing.T) {
 	dir := t.TempDir()
 	check.Must(t, unix.Mount("none", dir, "tmpfs", 0, "size=64k"))
 	defer func() { check.Must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
-	j := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
+	w := open(t, Options{Dir: dir, Use: AlertsJSON}, evening)
 	torn := strings.Repeat("b", 30<<10) + "\n"
 	for _, text := range []string{strings.Repeat("a", 40<<10) + "\n" + torn, "later\n"} {
 		b := Batch{Text: []byte(text)}
 		b.End(AlertsJSON, -1)
-		j.Append(&b)
-		if _, ok := j.flush(); ok {
+		w.Append(&b)
+		if _, ok := w.flush(); ok {
 			t.Fatal("the disk isn't full")
 		}
 	}
 	check.Must(t, os.Remove(filepath.Join(dir, "alerts/alerts.json")), os.Remove(filepath.Join(dir, "alerts/2026/Dec/ossec-alerts-18.json")))
-	if waiting, ok := j.flush(); waiting || !ok {
-		t.Errorf("alerts still wait: %v", j.Failure())
+	if waiting, ok := w.flush(); waiting || !ok {
+		t.Errorf("alerts still wait: %v", w.Failure())
 	}
-	closeJournal(t, j)
+	closeWriter(t, w)
 	checkFiles(t, dir, map[string]string{"alerts/alerts.json": torn + "later\n"})
 }
 
-// The journal commits nothing at the reserve, and still closes its file for a limit of size.
+// The writer commits nothing at the reserve, and still closes its file for a limit of size.
 func TestRotate_CutsAFileAtTheReserve(t *testing.T) {
 	need.Mount.Require(t)
 	dir := t.TempDir()
@@ -50,23 +50,23 @@ func TestRotate_CutsAFileAtTheReserve(t *testing.T) {
 		Dir: dir, Use: AlertsLog, SizeLimit: func() config.SizeLimit { return "50%" },
 		Commit: func([]spool.Ticket, []byte, []spool.Output) error { return nil },
 	}
-	j := open(t, o, evening)
+	w := open(t, o, evening)
 	write := func(text string) {
 		var b Batch
 		addAlert(&b, text)
-		j.Append(&b)
-		j.flush()
+		w.Append(&b)
+		w.flush()
 	}
 	write(strings.Repeat("a", 2_000_000-len("<0>\n\n")))
 	write("waits")
-	if err := j.Failure(); !errors.Is(err, diskreserve.ErrReached) {
+	if err := w.Failure(); !errors.Is(err, diskreserve.ErrReached) {
 		t.Fatalf("the failure is %v", err)
 	}
-	j.Rotate(evening)
+	w.Rotate(evening)
 	check.Must(t, os.Remove(filepath.Join(dir, "alerts/2026/Dec/ossec-alerts-18.log")))
-	j.flush()
+	w.flush()
 	write("next")
-	closeJournal(t, j)
-	closeJournal(t, open(t, o, evening)) // it must not return to the deleted number
+	closeWriter(t, w)
+	closeWriter(t, open(t, o, evening)) // it must not return to the deleted number
 	checkFiles(t, dir, map[string]string{"alerts/alerts.log": "<2000000>waits\n\n<2000016>next\n\n"})
 }

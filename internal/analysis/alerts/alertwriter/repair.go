@@ -12,7 +12,7 @@ import (
 // JSON file it truncates the partial line. In a text log it keeps the partial record
 // and returns the newlines that the caller must append. The returned size excludes
 // these newlines.
-func (j *Journal) repair(f *file, open *os.File) (size int64, missing string, err error) {
+func (w *Writer) repair(f *file, open *os.File) (size int64, missing string, err error) {
 	info, err := open.Stat()
 	if err != nil || info.Size() == 0 {
 		return 0, "", err
@@ -36,7 +36,7 @@ func (j *Journal) repair(f *file, open *os.File) (size int64, missing string, er
 		}
 	}
 	if size < info.Size() || missing != "" {
-		j.o.Log.Warn("Repaired an unfinished record at the end of a log file.",
+		w.o.Log.Warn("Repaired an unfinished record at the end of a log file.",
 			"path", open.Name(), "cut", info.Size()-size)
 	}
 	return size, missing, nil

@@ -20,49 +20,49 @@ import (
 //
 // If a new file can't be opened, the old one stays in use and the next call tries
 // again.
-func (j *Journal) Rotate(now time.Time) {
+func (w *Writer) Rotate(now time.Time) {
 	var reports []func()
-	j.io.Lock()
-	deleted := j.deleted(func(*file) bool { return true })
-	j.mu.Lock()
+	w.io.Lock()
+	deleted := w.deleted(func(*file) bool { return true })
+	w.mu.Lock()
 	// Rotate all files under one lock, so that they switch at the same record: the ids in
 	// alerts.json contain offsets into alerts.log.
-	for i, f := range j.files {
+	for i, f := range w.files {
 		var err error
-		switch due, newDay := j.isDue(f, now); {
+		switch due, newDay := w.isDue(f, now); {
 		case due:
-			err = j.rotate(f, now, newDay, &reports)
+			err = w.rotate(f, now, newDay, &reports)
 		case deleted[i]:
-			err = j.reopen(f)
-		case j.isPartFull(f):
-			err = j.cut(f, now, &reports)
+			err = w.reopen(f)
+		case w.isPartFull(f):
+			err = w.cut(f, now, &reports)
 		default:
 			continue
 		}
 		if err != nil && f.openErr == nil {
 			path := f.path
 			reports = append(reports, func() {
-				j.o.Log.Error("Can't open a new log file; the old one stays in use.", "path", path, "err", err)
+				w.o.Log.Error("Can't open a new log file; the old one stays in use.", "path", path, "err", err)
 			})
 		}
 		f.openErr = err
 	}
-	j.mu.Unlock()
-	j.io.Unlock()
+	w.mu.Unlock()
+	w.io.Unlock()
 	for _, report := range reports {
 		report()
 	}
 }
 
 // deleted reports, for each file, whether the file or its link has been deleted or
-// replaced. It looks up only the names of suspect files. The caller holds j.io.
-func (j *Journal) deleted(isSuspect func(*file) bool) []bool {
-	deleted := make([]bool, len(j.files))
-	for i, f := range j.files {
+// replaced. It looks up only the names of suspect files. The caller holds w.io.
+func (w *Writer) deleted(isSuspect func(*file) bool) []bool {
+	deleted := make([]bool, len(w.files))
+	for i, f := range w.files {
 		if !isSuspect(f) {
 			continue
 		}
-		for _, path := range []string{f.path, filepath.Join(j.o.Dir, f.folder.name, f.link)} {
+		for _, path := range []string{f.path, filepath.Join(w.o.Dir, f.folder.name, f.link)} {
 			named, err := os.Stat(path)
 			deleted[i] = deleted[i] || errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(named, f.id)
 		}
@@ -79,53 +79,53 @@ func (f *file) hasLostLink() bool {
 
 // reopen recreates a deleted file or link. An incomplete write continues in the old file if
 // that still has a name. Otherwise the new file gets the torn record whole, and closing the old
-// one frees its space. The caller holds j.io and j.mu.
-func (j *Journal) reopen(f *file) error {
+// one frees its space. The caller holds w.io and w.mu.
+func (w *Writer) reopen(f *file) error {
 	isTorn := f.written < len(f.writing)
 	if info, err := f.open.Stat(); isTorn && (err != nil || info.Sys().(*syscall.Stat_t).Nlink > 0) {
 		return err
 	}
-	if err := j.openFile(f, f.opened, f.number); err != nil {
+	if err := w.openFile(f, f.opened, f.number); err != nil {
 		return err
 	}
 	if isTorn {
 		whole := f.wholeRecords()
 		f.folder.waiting += f.written - whole
-		f.written, j.staged.isDue = whole, true // the last commit has an offset in the old file
+		f.written, w.staged.isDue = whole, true // the last commit has an offset in the old file
 	}
 	f.size += f.unwritten()
 	return nil
 }
 
-// isDue reports whether f must be rotated. The caller holds j.io and j.mu.
-func (j *Journal) isDue(f *file, now time.Time) (due, newDay bool) {
-	if dayfile.DayOf(now.In(j.o.Zone)) != dayfile.DayOf(f.opened.In(j.o.Zone)) {
+// isDue reports whether f must be rotated. The caller holds w.io and w.mu.
+func (w *Writer) isDue(f *file, now time.Time) (due, newDay bool) {
+	if dayfile.DayOf(now.In(w.o.Zone)) != dayfile.DayOf(f.opened.In(w.o.Zone)) {
 		return true, true
 	}
 	age := now.Sub(f.opened)
-	if j.o.RotateInterval > 0 && age > j.o.RotateInterval {
+	if w.o.RotateInterval > 0 && age > w.o.RotateInterval {
 		if f.size == 0 {
 			f.opened = now
 		}
 		return f.size > 0, false
 	}
-	return j.o.MaxSize > 0 && f.size > j.o.MaxSize && age > j.o.MinRotateInterval, false
+	return w.o.MaxSize > 0 && f.size > w.o.MaxSize && age > w.o.MinRotateInterval, false
 }
 
 // rotate writes f's buffered data and opens the next file. The caller must run the
 // functions appended to reports after releasing the locks.
-func (j *Journal) rotate(f *file, now time.Time, newDay bool, reports *[]func()) error {
-	err := j.complete(f, reports)
+func (w *Writer) rotate(f *file, now time.Time, newDay bool, reports *[]func()) error {
+	err := w.complete(f, reports)
 	if err != nil {
 		return err
 	}
 	old, carried := f.path, f.unwritten()
 	// A day is signed only if it has an uncompressed file, so the last one of a cut day must stay.
-	isSpare := newDay && f.size == carried && (f.number == 0 || j.partSize(f) == 0)
+	isSpare := newDay && f.size == carried && (f.number == 0 || w.partSize(f) == 0)
 	if newDay {
-		err = j.openDay(f, now)
+		err = w.openDay(f, now)
 	} else {
-		err = j.openFile(f, now, f.number+1)
+		err = w.openFile(f, now, f.number+1)
 	}
 	if err != nil {
 		return err
@@ -140,16 +140,16 @@ func (j *Journal) rotate(f *file, now time.Time, newDay bool, reports *[]func())
 
 // complete writes and syncs a file that is about to be closed. On a full disk, it leaves the
 // uncommitted records for the next file: only a closed file can be compressed or deleted.
-func (j *Journal) complete(f *file, reports *[]func()) error {
-	j.stage()
-	err := j.commit()
+func (w *Writer) complete(f *file, reports *[]func()) error {
+	w.stage()
+	err := w.commit()
 	switch {
 	case errors.Is(err, diskreserve.ErrReached) && f.folder.failing == nil:
 	case err != nil:
 		return err
 	case f.written < len(f.writing):
 		n, err := f.write()
-		*reports = append(*reports, j.account(f, n, err))
+		*reports = append(*reports, w.account(f, n, err))
 		if err != nil {
 			return err
 		}
@@ -161,7 +161,7 @@ func (j *Journal) complete(f *file, reports *[]func()) error {
 	if err := spool.SyncFile(f.open); err != nil && !errors.Is(err, syscall.EINVAL) {
 		path := f.path
 		*reports = append(*reports, func() {
-			j.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.",
+			w.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.",
 				"path", path, "err", err)
 		})
 	}
@@ -169,9 +169,9 @@ func (j *Journal) complete(f *file, reports *[]func()) error {
 }
 
 // cut is like rotate, for Options.SizeLimit.
-func (j *Journal) cut(f *file, now time.Time, reports *[]func()) error {
+func (w *Writer) cut(f *file, now time.Time, reports *[]func()) error {
 	position := f.cutBytes + f.size
-	err := j.rotate(f, now, false, reports)
+	err := w.rotate(f, now, false, reports)
 	f.cutBytes = position - f.size
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/installation/diskreserve"
 )
 
-// This file keeps the journal out of the node's reserve of disk space, and its files small enough
+// This file keeps the writer out of the node's reserve of disk space, and its files small enough
 // for a retention by size.
 
 const minBuffer = 64 << 10
@@ -33,11 +33,11 @@ func (f *file) checkRoom(hasFailed bool) error {
 }
 
 // checkRoomForCommit checks the disk of the alerts before their records are committed, because
-// the next start would write committed records whatever the reserve. The caller holds j.io.
-func (j *Journal) checkRoomForCommit() error {
+// the next start would write committed records whatever the reserve. The caller holds w.io.
+func (w *Writer) checkRoomForCommit() error {
 	needsRoom := false
-	for _, f := range j.files {
-		if f.written == len(f.writing) || !j.isOnDiskOfAlerts(f) {
+	for _, f := range w.files {
+		if f.written == len(f.writing) || !w.isOnDiskOfAlerts(f) {
 			continue
 		}
 		if f.folder.failing != nil { // complete the failed write, or its file could never be closed
@@ -48,28 +48,28 @@ func (j *Journal) checkRoomForCommit() error {
 	if !needsRoom {
 		return nil
 	}
-	return j.files[0].checkRoom(j.commitErr != nil)
+	return w.files[0].checkRoom(w.commitErr != nil)
 }
 
-func (j *Journal) isOnDiskOfAlerts(f *file) bool {
-	return f.id.Sys().(*syscall.Stat_t).Dev == j.files[0].id.Sys().(*syscall.Stat_t).Dev
+func (w *Writer) isOnDiskOfAlerts(f *file) bool {
+	return f.id.Sys().(*syscall.Stat_t).Dev == w.files[0].id.Sys().(*syscall.Stat_t).Dev
 }
 
 // isDiskOfAlertsFull reports whether err, from writing f, means that alerts have no room either.
-func (j *Journal) isDiskOfAlertsFull(f *file, err error) bool {
-	return (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && j.isOnDiskOfAlerts(f)
+func (w *Writer) isDiskOfAlertsFull(f *file, err error) bool {
+	return (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && w.isOnDiskOfAlerts(f)
 }
 
 // partSize returns the size at which f is cut for Options.SizeLimit, or 0 without a limit.
-func (j *Journal) partSize(f *file) int64 {
-	if j.o.SizeLimit == nil || !j.o.SizeLimit().IsSet() {
+func (w *Writer) partSize(f *file) int64 {
+	if w.o.SizeLimit == nil || !w.o.SizeLimit().IsSet() {
 		return 0
 	}
-	return j.o.SizeLimit().On(diskreserve.Of(f.open).Total) / dayfile.PartsPerLimit
+	return w.o.SizeLimit().On(diskreserve.Of(f.open).Total) / dayfile.PartsPerLimit
 }
 
-// isPartFull reports whether f must be cut for Options.SizeLimit. The caller holds j.io and j.mu.
-func (j *Journal) isPartFull(f *file) bool {
-	size := j.partSize(f)
+// isPartFull reports whether f must be cut for Options.SizeLimit. The caller holds w.io and w.mu.
+func (w *Writer) isPartFull(f *file) bool {
+	size := w.partSize(f)
 	return size > 0 && f.size-f.unwritten() > size
 }

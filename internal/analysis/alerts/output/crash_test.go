@@ -157,7 +157,7 @@ func TestWorkers_Concurrent(t *testing.T) {
 		})
 	}
 	tomorrow := time.Now().AddDate(0, 0, 1)
-	out.Journal().Rotate(tomorrow)
+	out.Writer().Rotate(tomorrow)
 	done.Wait()
 	if err := out.Close(); err != nil {
 		t.Error(err)
@@ -174,7 +174,7 @@ func TestWorkers_Concurrent(t *testing.T) {
 	if alerts, all := workers*events*2/3, workers*events; found["true"] != alerts || found["false"] != all {
 		t.Errorf("%d alerts and %d archived events, want %d and %d", found["true"], found["false"], alerts, all)
 	}
-	if got, want := out.Journal().Stats(), (alertwriter.Stats{Alerts: workers * events * 2 / 3, Archives: workers * events}); got != want {
+	if got, want := out.Writer().Stats(), (alertwriter.Stats{Alerts: workers * events * 2 / 3, Archives: workers * events}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

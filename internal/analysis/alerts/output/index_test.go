@@ -17,8 +17,8 @@ import (
 func TestWorkers_IndexWhatTheyRender(t *testing.T) {
 	home := t.TempDir()
 	o := options(home)
-	o.Journal.Index = &alertindex.Indexer{Home: home}
-	o.Journal.Commit = func([]spool.Ticket, []byte, []spool.Output) error { return nil }
+	o.Files.Index = &alertindex.Indexer{Home: home}
+	o.Files.Commit = func([]spool.Ticket, []byte, []spool.Output) error { return nil }
 	out, err := Open(o, hits{})
 	check.Must(t, err)
 	var done sync.WaitGroup
@@ -43,7 +43,7 @@ func TestWorkers_IndexWhatTheyRender(t *testing.T) {
 		}
 	}
 	swap("quoted", "spoilt")
-	_, err = o.Journal.Index.Round(t.Context())
+	_, err = o.Files.Index.Round(t.Context())
 	check.Must(t, err)
 	swap("spoilt", "quoted")
 	for _, d := range []alertindex.Dir{{Home: home}, {Home: home, Archives: true}} {

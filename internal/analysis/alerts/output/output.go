@@ -2,7 +2,7 @@
 // and the statistics.
 //
 // Each analysis worker has its own Worker, which renders records without locking and
-// passes them to the journal in batches.
+// passes them to the alert writer in batches.
 package output
 
 import (
@@ -23,7 +23,7 @@ import (
 // ossec.conf and internal_options.conf.
 type Options struct {
 	Alert      alert.Options
-	Journal    alertwriter.Options // its field Use is ignored: Open derives it from the settings below
+	Files      alertwriter.Options // its field Use is ignored: Open derives it from the settings below
 	Statistics statistics.Options
 
 	AlertsLog, AlertsJSON     bool // alerts_log, jsonout_output
@@ -47,7 +47,7 @@ type Output struct {
 	use        alertwriter.Files
 	rules      statistics.Rules
 	renderer   *alert.Renderer
-	journal    *alertwriter.Journal
+	writer     *alertwriter.Writer
 	statistics *statistics.Statistics
 	excessive  *event.Rule
 	opened     time.Time
@@ -72,8 +72,8 @@ func Open(o Options, rules statistics.Rules) (*Output, error) {
 	if out.statistics, err = statistics.Open(o.Statistics, now); err != nil {
 		return nil, err
 	}
-	o.Journal.Use = out.use
-	if out.journal, err = alertwriter.Open(o.Journal, now); err != nil {
+	o.Files.Use = out.use
+	if out.writer, err = alertwriter.Open(o.Files, now); err != nil {
 		return nil, fmt.Errorf("open log files: %w", err)
 	}
 	return out, nil
@@ -98,11 +98,11 @@ func (o *Output) Use(next Options) error {
 	for _, w := range o.workers {
 		w.Flush()
 	}
-	next.Journal.Use = next.files()
-	if err := o.journal.Use(next.Journal, o.rotationTime()); err != nil {
+	next.Files.Use = next.files()
+	if err := o.writer.Use(next.Files, o.rotationTime()); err != nil {
 		return fmt.Errorf("open log files: %w", err)
 	}
-	o.use, o.renderer, o.o.Labels = next.Journal.Use, alert.New(next.Alert), next.Labels
+	o.use, o.renderer, o.o.Labels = next.Files.Use, alert.New(next.Alert), next.Labels
 	return nil
 }
 
@@ -113,7 +113,7 @@ func (o *Output) Run(ctx context.Context) error {
 		if last := o.lastArrival(); !last.IsZero() {
 			o.statistics.Advance(last, o.rules)
 		}
-		o.journal.Rotate(o.rotationTime())
+		o.writer.Rotate(o.rotationTime())
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (o *Output) rotationTime() time.Time {
 		return time.Now()
 	}
 	now := time.Now().Add(-quietDelay)
-	if zone := cmp.Or(o.o.Journal.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {
+	if zone := cmp.Or(o.o.Files.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {
 		return now
 	}
 	return clock
@@ -153,9 +153,9 @@ func (o *Output) lastArrival() time.Time {
 	return time.Unix(0, last)
 }
 
-// Journal returns the journal, which has the record counters and the position of the
+// Writer returns the alert writer, which has the record counters and the position of the
 // last alert.
-func (o *Output) Journal() *alertwriter.Journal { return o.journal }
+func (o *Output) Writer() *alertwriter.Writer { return o.writer }
 
 // Renderer returns the renderer used for events.
 func (o *Output) Renderer() *alert.Renderer { return o.renderer }
@@ -167,7 +167,7 @@ func (o *Output) CountConsumed(kind byte) { o.statistics.CountConsumed(kind) }
 
 // Close writes the buffered records and closes the files. Flush all workers first.
 func (o *Output) Close() error {
-	if err := o.journal.Close(); err != nil {
+	if err := o.writer.Close(); err != nil {
 		return fmt.Errorf("close log files: %w", err)
 	}
 	return nil

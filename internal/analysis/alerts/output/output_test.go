@@ -47,7 +47,7 @@ func (l sameLabels) Labels(string, time.Time) *alert.Labels { return l.labels }
 func options(home string) Options {
 	return Options{
 		Alert:      alert.Options{Manager: "vm", LogLevel: 3, MailLevel: 12, Zone: time.UTC},
-		Journal:    alertwriter.Options{Dir: filepath.Join(home, "logs"), Zone: time.UTC},
+		Files:      alertwriter.Options{Dir: filepath.Join(home, "logs"), Zone: time.UTC},
 		Statistics: statistics.Options{Dir: filepath.Join(home, "stats"), Zone: time.UTC},
 		AlertsLog:  true, AlertsJSON: true, ArchivesLog: true, ArchivesJSON: true, Firewall: true, StatsLevel: 4,
 	}

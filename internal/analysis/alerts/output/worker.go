@@ -47,7 +47,7 @@ func (o *Output) Worker() *Worker {
 // every event that reached the rules, even if none fired. Records may stay buffered in
 // the worker, so call Flush when no more events are waiting.
 //
-// Write blocks while the log files can't be written and the journal's buffer is full.
+// Write blocks while the log files can't be written and the alert writer's buffer is full.
 func (w *Worker) Write(e *event.Event, v *event.Verdict) {
 	o := w.out
 	w.tick(e)
@@ -185,10 +185,10 @@ func (w *Worker) alertExcess(e *event.Event, text string, labels *alert.Labels) 
 	w.alert(&excess, &event.Verdict{Rule: rule, Description: rule.Description}, labels, 0)
 }
 
-// Flush passes the worker's batch to the journal. The records appear in the files a few
+// Flush passes the worker's batch to the alert writer. The records appear in the files a few
 // milliseconds later.
 func (w *Worker) Flush() {
-	w.out.journal.Append(&w.batch)
+	w.out.writer.Append(&w.batch)
 	if !w.first.IsZero() {
 		w.last.Store(w.seen.UnixNano())
 		w.first = time.Time{}
