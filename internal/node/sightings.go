@@ -36,7 +36,7 @@ func (q *sightingQueue) share(record []byte) {
 		q.queue.Send(record)
 		return
 	}
-	_ = q.analyser().CountSightings([][]byte{record}, 0) // can't fail while events are analysed
+	_ = q.analyser().CountForwarded([][]byte{record}, 0) // can't fail while events are analysed
 }
 
 // isCounted reports whether the master counts the events that share passes on.
@@ -60,10 +60,10 @@ func (q *sightingQueue) masterEnd() []member.Exchange {
 	unsent := q.queue.Drain()
 	q.sharing.Unlock()
 	if len(unsent) > 0 {
-		_ = q.analyser().CountSightings(unsent, 0) // fails only while the node stops
+		_ = q.analyser().CountForwarded(unsent, 0) // fails only while the node stops
 	}
 	return []member.Exchange{correlation.NewMaster(func(records [][]byte, skew time.Duration) error {
-		return q.analyser().CountSightings(records, skew)
+		return q.analyser().CountForwarded(records, skew)
 	})}
 }
 

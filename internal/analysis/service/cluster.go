@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// ErrNotCounting is returned by CountSightings before the analysis has started and after
+// ErrNotCounting is returned by CountForwarded before the analysis has started and after
 // it has stopped.
 var ErrNotCounting = errors.New("the analysis isn't running")
 
@@ -38,11 +38,11 @@ func (c *clusterCounter) use(correlator *engine.Correlator, out *output.Worker) 
 	c.correlator, c.output = correlator, out
 }
 
-// CountSightings feeds events from one node to the cluster-wide frequency rules and
+// CountForwarded feeds events from one node to the cluster-wide frequency rules and
 // writes any resulting alerts. Each record describes an event, as that node passed it
 // to Config.Share. skew is how far that node's clock is behind ours.
 // Config.CountsCluster must be set.
-func (s *Service) CountSightings(records [][]byte, skew time.Duration) error {
+func (s *Service) CountForwarded(records [][]byte, skew time.Duration) error {
 	return s.correlate(records, func(c *engine.Correlator, record []byte) error {
 		e, v, err := c.Count(record, skew)
 		if err != nil {
@@ -65,7 +65,7 @@ func (c *clusterCounter) noteLag(age time.Duration) {
 	}
 }
 
-// CountLogins is like CountSightings for the records of a worker's Config.Logins. It returns the
+// CountLogins is like CountForwarded for the records of a worker's Config.Logins. It returns the
 // answers for that worker's LearnAttacks.
 func (s *Service) CountLogins(records [][]byte, skew time.Duration) (answers [][]byte, err error) {
 	err = s.correlate(records, func(c *engine.Correlator, record []byte) error {

@@ -22,9 +22,9 @@ func newCountingConfig(t testing.TB) Config {
 	return c
 }
 
-// sightingOf analyses message and returns the record that a worker node would send to
+// forwardedEventOf analyses message and returns the record that a worker node would send to
 // the master for cluster-wide counting.
-func sightingOf(t testing.TB, message string) (record []byte) {
+func forwardedEventOf(t testing.TB, message string) (record []byte) {
 	t.Helper()
 	c := newCountingConfig(t)
 	c.Share = func(shared []byte) { record = bytes.Clone(shared) }
@@ -38,11 +38,11 @@ func sightingOf(t testing.TB, message string) (record []byte) {
 
 const userEvent = "1:[001] (a) any->/x:Dec 18 21:00:00 h app: user="
 
-func TestCountSightings(t *testing.T) {
-	record, c := sightingOf(t, userEvent+"root"), newCountingConfig(t)
+func TestCountForwarded(t *testing.T) {
+	record, c := forwardedEventOf(t, userEvent+"root"), newCountingConfig(t)
 	c.CountsCluster = true
 	s, stop := start(t, c)
-	if err := s.CountSightings([][]byte{record, []byte("garbage"), record}, 0); err != nil {
+	if err := s.CountForwarded([][]byte{record, []byte("garbage"), record}, 0); err != nil {
 		t.Fatal(err)
 	}
 	stop()
@@ -52,20 +52,20 @@ func TestCountSightings(t *testing.T) {
 	if archived := readLines(t, c.Home, "logs/archives/archives.json"); archived[0] != "" {
 		t.Errorf("the master archives events of another node: %q", archived)
 	}
-	if err := s.CountSightings([][]byte{record}, 0); !errors.Is(err, ErrNotCounting) {
+	if err := s.CountForwarded([][]byte{record}, 0); !errors.Is(err, ErrNotCounting) {
 		t.Errorf("after the stop: %v", err)
 	}
 }
 
-// FuzzCountSightings checks that the master doesn't panic, whatever record another node
+// FuzzCountForwarded checks that the master doesn't panic, whatever record another node
 // sends.
-func FuzzCountSightings(f *testing.F) {
-	f.Add(sightingOf(f, userEvent+"root"))
+func FuzzCountForwarded(f *testing.F) {
+	f.Add(forwardedEventOf(f, userEvent+"root"))
 	c := newCountingConfig(f)
 	c.CountsCluster = true
 	s, _ := start(f, c)
 	f.Fuzz(func(t *testing.T, record []byte) {
-		if err := s.CountSightings([][]byte{record, record}, 0); err != nil {
+		if err := s.CountForwarded([][]byte{record, record}, 0); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -81,13 +81,13 @@ type Config struct {
 	// frequency rules.
 	MemoryBytes int64
 	// Share sends a record of an event to the master, which passes it to
-	// [Service.CountSightings] for the cluster-wide frequency rules. Share must not
+	// [Service.CountForwarded] for the cluster-wide frequency rules. Share must not
 	// block or retain the record. It is nil if cluster-wide counting is off.
 	Share func(record []byte)
 	// IsShared reports whether the master counts what it gets from Share. It may be nil.
 	IsShared func() bool
 	// CountsCluster lets this node count the events of all nodes for cluster-wide rules.
-	// On the master, Share passes the node's own events to CountSightings.
+	// On the master, Share passes the node's own events to CountForwarded.
 	CountsCluster bool
 	// Logins, if set, sends a worker's logins to the master's [Service.CountLogins].
 	Logins engine.LoginSender

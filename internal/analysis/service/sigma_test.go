@@ -88,7 +88,7 @@ func TestSigma_WindowsWaitForABacklog(t *testing.T) {
 	stop()
 	s, stop = start(t, master)
 	for range 2 {
-		check.Must(t, s.CountSightings([][]byte{record}, -5*time.Minute))
+		check.Must(t, s.CountForwarded([][]byte{record}, -5*time.Minute))
 		s.closeWindows(t.Context())
 	}
 	stop()

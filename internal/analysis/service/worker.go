@@ -202,8 +202,8 @@ func (w *worker) advance(a *analyser) {
 	w.writeJudged()
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
-	if a.engine.HasSightings() && w.service.output.Writer().Commit() {
-		a.engine.ShareSightings()
+	if a.engine.HasEventsToShare() && w.service.output.Writer().Commit() {
+		a.engine.ShareEvents()
 	}
 	w.service.worked.Add(int64(time.Since(start)))
 }

@@ -19,10 +19,10 @@ func (w *Worker) shares(c *rule.Counts) bool {
 func (w *Worker) share() {
 	k := &w.counter
 	w.event.BuildText()
-	k.sighting.Event = w.event
-	k.sighting.Delay = w.moment().Delay
-	k.record = k.sighting.appendTo(k.record[:0])
-	k.sighting, k.isSighted = sighting{Counts: k.sighting.Counts[:0]}, false
+	k.forwarded.Event = w.event
+	k.forwarded.Delay = w.moment().Delay
+	k.record = k.forwarded.appendTo(k.record[:0])
+	k.forwarded, k.isForwarded = forwardedEvent{Counts: k.forwarded.Counts[:0]}, false
 	if w.changes == nil {
 		w.engine.options.Share(k.record)
 	} else {
@@ -30,12 +30,12 @@ func (w *Worker) share() {
 	}
 }
 
-// HasSightings reports whether the worker holds events for Options.Share. A worker that is a
-// part of a [Memory] holds them until ShareSightings is called.
-func (w *Worker) HasSightings() bool { return len(w.counter.held) > 0 }
+// HasEventsToShare reports whether the worker holds events for Options.Share. A worker that is a
+// part of a [Memory] holds them until ShareEvents is called.
+func (w *Worker) HasEventsToShare() bool { return len(w.counter.held) > 0 }
 
-// ShareSightings passes the held events to Options.Share.
-func (w *Worker) ShareSightings() {
+// ShareEvents passes the held events to Options.Share.
+func (w *Worker) ShareEvents() {
 	for _, record := range w.counter.held {
 		w.engine.options.Share(record)
 	}
@@ -64,7 +64,7 @@ func (c *Correlator) Update() { c.worker.Update() }
 // The verdict has a rule only if the event makes a frequency rule fire. If the record
 // refers to rules that the local ruleset lacks, they are skipped.
 func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, event.Verdict, error) {
-	s, err := parseSighting(record)
+	s, err := parseForwarded(record)
 	if err != nil {
 		return nil, event.Verdict{}, err
 	}
@@ -85,7 +85,7 @@ func (c *Correlator) Count(record []byte, skew time.Duration) (*event.Event, eve
 }
 
 // begin makes the event of another node the current one.
-func (c *Correlator) begin(s *sighting, skew time.Duration) {
+func (c *Correlator) begin(s *forwardedEvent, skew time.Duration) {
 	w, e := c.worker, s.Event
 	e.Received = e.Received.Add(skew)
 	w.scanned = false

@@ -100,8 +100,8 @@ func TestCorrelator_QueuesAfterAnOutage(t *testing.T) {
 	}
 }
 
-func TestSighting_RoundTrip(t *testing.T) {
-	want := sighting{Rule: 10, HasRule: true, Counts: []attempt{{11, false}, {12, true}}, Event: &event.Event{
+func TestForwardedEvent_RoundTrip(t *testing.T) {
+	want := forwardedEvent{Rule: 10, HasRule: true, Counts: []attempt{{11, false}, {12, true}}, Event: &event.Event{
 		Kind: '1', AgentID: "007", Location: "(web) any->/log", Received: time.UnixMilli(1e12), Full: "full \xff", Log: "log",
 		Stamp: "stamp", Hostname: "web", Program: "app", HasProgram: true, Reparsed: true, Sender: "fw",
 		Decoder: &event.Decoder{Name: "a", Parent: "b", Type: "syslog"}, Dynamic: []event.DynamicField{{Name: "job", Value: "x"}},
@@ -110,14 +110,14 @@ func TestSighting_RoundTrip(t *testing.T) {
 	want.Event.Static.Set(event.SrcIP, "192.0.2.7")
 	want.Event.Static.Set(event.DstUser, "")
 	record := want.appendTo(nil)
-	if got, err := parseSighting(record); err != nil || !reflect.DeepEqual(got, want) {
+	if got, err := parseForwarded(record); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v %+v, %v", got, got.Event, err)
 	}
 	withoutTime := len(record) - 3
 	withoutSigma := withoutTime - len("\x0212345678\x02\x02u\x02v") // lengths of the records of older releases
 	withoutSender := withoutSigma - len("\x02\x04fw")
 	for size := range record {
-		if _, err := parseSighting(record[:size]); (err == nil) != (size == withoutTime || size == withoutSigma || size == withoutSender) {
+		if _, err := parseForwarded(record[:size]); (err == nil) != (size == withoutTime || size == withoutSigma || size == withoutSender) {
 			t.Errorf("the first %d bytes: %v", size, err)
 		}
 	}

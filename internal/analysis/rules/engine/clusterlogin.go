@@ -42,7 +42,7 @@ func (w *Worker) shareLogin() {
 	record.verdict(&l.Note)
 	record.number(l.productCount)
 	record.flag(l.Account != 0)
-	s := sighting{Event: w.event, Rule: l.rule.ID, HasRule: true, Delay: l.Delay}
+	s := forwardedEvent{Event: w.event, Rule: l.rule.ID, HasRule: true, Delay: l.Delay}
 	k.record = s.appendTo(record)
 	w.engine.options.Logins.Send(k.record)
 }
@@ -62,7 +62,7 @@ func (w *recordWriter) verdict(n *scenario.Note) {
 func (r *recordReader) verdict() scenario.Note {
 	kind := r.number()
 	if kind < 0 || kind >= int(scenario.KindCount) {
-		r.rest, r.err = nil, errSighting
+		r.rest, r.err = nil, errForwarded
 	}
 	n := scenario.Note{Kind: scenario.Kind(kind)}
 	n.Pause = int64(min(max(r.number(), 0), maxPause))
@@ -81,7 +81,7 @@ func (c *Correlator) CountLogin(record []byte, skew time.Duration) (e *event.Eve
 	sent := r.verdict()
 	productCount := r.number()
 	hasAccount := r.flag()
-	s, err := parseSighting(r.rest)
+	s, err := parseForwarded(r.rest)
 	if err != nil {
 		return nil, v, nil, err
 	}
@@ -151,7 +151,7 @@ func (c *Correlator) Learn(answer []byte) error {
 	n.Delay = r.delay()
 	n.Client = w.addressKey(r.text())
 	if r.err != nil || n.Kind != scenario.Hearsay {
-		return errSighting
+		return errForwarded
 	}
 	w.lockGlobal()
 	defer w.unlockGlobal()

@@ -23,11 +23,11 @@ type counter struct {
 	seen        int              // events that the last lookBack counted, plus this one; 0 if this one lacks a same_* field
 	locked      bool             // this worker has locked the shared events; see lockGlobal
 
-	sighting    sighting
-	isSighted   bool // a cluster-wide rule counts the event, so send it to the Correlator
+	forwarded   forwardedEvent
+	isForwarded bool // a cluster-wide rule counts the event, so send it to the Correlator
 	sharesLogin bool // the master needs the event for the scenarios
 	record      []byte
-	held        [][]byte // see HasSightings
+	held        [][]byte // see HasEventsToShare
 }
 
 // place returns the bucket in which a frequency rule counts the current event. It
@@ -83,7 +83,7 @@ func (w *Worker) count(c *rule.Counts) bool {
 		w.login.productCount = max(w.login.productCount, k.seen)
 	}
 	if k.seen > 0 && w.shares(c) {
-		k.sighting.Counts, k.isSighted = append(k.sighting.Counts, attempt{c.Rule.ID, complete}), true
+		k.forwarded.Counts, k.isForwarded = append(k.forwarded.Counts, attempt{c.Rule.ID, complete}), true
 	}
 	if !complete {
 		return false
@@ -171,7 +171,7 @@ func (w *Worker) rememberShared(r *rule.Rule) frequency.Event {
 			k.own = append(k.own, p)
 		}
 		if w.shares(c) {
-			k.sighting.Rule, k.sighting.HasRule, k.isSighted = r.ID, true, true
+			k.forwarded.Rule, k.forwarded.HasRule, k.isForwarded = r.ID, true, true
 		}
 	}
 	if len(k.own)+len(k.global) == 0 {
@@ -244,7 +244,7 @@ func (w *Worker) endCounting() {
 	}
 	w.progress.marks = w.progress.marks[:0]
 	w.unlockGlobal()
-	if w.counter.isSighted {
+	if w.counter.isForwarded {
 		w.share()
 	}
 	if w.counter.sharesLogin {

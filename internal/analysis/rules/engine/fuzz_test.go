@@ -83,7 +83,7 @@ func FuzzLogins(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	seed := sighting{Event: &event.Event{AgentID: "001", Repeats: 5}, Rule: 1, HasRule: true}
+	seed := forwardedEvent{Event: &event.Event{AgentID: "001", Repeats: 5}, Rule: 1, HasRule: true}
 	seed.Event.Static.Set(event.SrcIP, "192.0.2.7")
 	f.Add(seed.appendTo(make([]byte, 7)))
 	c := e.Correlator()

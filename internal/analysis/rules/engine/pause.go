@@ -98,8 +98,8 @@ func (w *Worker) undoCounting() {
 		m.mark.Store(m.before)
 	}
 	w.progress.marks = w.progress.marks[:0]
-	w.counter.sighting.Counts = w.counter.sighting.Counts[:0]
-	w.counter.isSighted = false
+	w.counter.forwarded.Counts = w.counter.forwarded.Counts[:0]
+	w.counter.isForwarded = false
 	w.unlockGlobal()
 }
 

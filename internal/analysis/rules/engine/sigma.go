@@ -73,7 +73,7 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 	}
 	e.BuildText()
 	if o := &w.engine.options; o.Share != nil && (o.IsShared == nil || o.IsShared()) {
-		w.counter.sighting.Sigma = counted
+		w.counter.forwarded.Sigma = counted
 		w.share()
 	} else {
 		w.correlate(w.counting(), counted)
@@ -136,7 +136,7 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 		if slides {
 			p.hit.Evidence = strings.Clone(k.event.Full)
 		} else { // the alert comes later, and needs the whole event
-			p.hit.Evidence = string((&sighting{Event: k.event, Sigma: []sigmaMatch{p.match}}).appendTo(nil))
+			p.hit.Evidence = string((&forwardedEvent{Event: k.event, Sigma: []sigmaMatch{p.match}}).appendTo(nil))
 		}
 		outcome, ended := w.addHit(&p.feed.To.Correlation.Rule, p.hit, k.delay)
 		switch {
@@ -218,7 +218,7 @@ func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
 		if r == nil || len(a.Evidence) == 0 {
 			continue
 		}
-		s, err := parseSighting([]byte(a.Evidence[0]))
+		s, err := parseForwarded([]byte(a.Evidence[0]))
 		if err != nil || len(s.Sigma) == 0 || w.rules.sigma.byKey[s.Sigma[0].Key] == nil {
 			continue // impossible while the identity is the same
 		}

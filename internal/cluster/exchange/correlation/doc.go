@@ -44,7 +44,7 @@ type topic struct {
 	whenFull           string              // the remedy for a full queue
 }
 
-var sightingTopic = topic{
+var eventTopic = topic{
 	feature:   feature,
 	command:   command,
 	condition: &notCounted,

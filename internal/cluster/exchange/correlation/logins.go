@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Logins travel like sightings, but need no setting, and the master's reply is a batch of answers
+// Logins travel like forwarded events, but need no setting, and the master's reply is a batch of answers
 // (docs/internals/extensions.md#logins).
 
 // loginsLost means that a worker has dropped logins that the master should have counted.

@@ -35,7 +35,7 @@ type Master struct {
 
 // NewMaster returns a Master that passes the records it receives to the given Counter.
 func NewMaster(count Counter) *Master {
-	return newMaster(sightingTopic, func(records [][]byte, skew time.Duration) ([]byte, error) {
+	return newMaster(eventTopic, func(records [][]byte, skew time.Duration) ([]byte, error) {
 		return thanks, count(records, skew)
 	})
 }

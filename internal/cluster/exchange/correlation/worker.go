@@ -58,7 +58,7 @@ type Worker struct {
 
 // NewWorker returns a Worker with an empty queue.
 func NewWorker(board *status.Board, log *slog.Logger) *Worker {
-	return &Worker{topic: sightingTopic, health: board, log: log, arrived: make(chan struct{}, 1)}
+	return &Worker{topic: eventTopic, health: board, log: log, arrived: make(chan struct{}, 1)}
 }
 
 // Send queues a copy of a record. It never blocks, because a worker must keep analysing

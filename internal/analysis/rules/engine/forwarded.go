@@ -10,12 +10,12 @@ import (
 	"testudo/internal/analysis/rules/rule"
 )
 
-// sighting describes one event that a cluster-wide frequency rule counts. A node sends
+// forwardedEvent describes one event that a cluster-wide frequency rule counts. A node sends
 // it to the master, which does the counting. It carries the decoded event and the
 // results of the node's rules, not just the raw log. The master couldn't work these out
 // itself, because they depend on the node's state: accumulated fields, first-time-seen
 // keys and the counts of other rules.
-type sighting struct {
+type forwardedEvent struct {
 	Event   *event.Event
 	Counts  []attempt // the frequency rules that the node tried, in order
 	Rule    int       // id of the rule that fired; set only if a cluster-wide rule counts it
@@ -37,11 +37,11 @@ type attempt struct {
 	Complete bool // the node's own events were enough to reach the rule's frequency
 }
 
-// errSighting is returned for a record that isn't a sighting.
-var errSighting = errors.New("malformed sighting")
+// errForwarded is returned for a record that isn't a forwarded event.
+var errForwarded = errors.New("malformed sighting")
 
-// appendTo appends the encoded sighting (see docs/internals/extensions.md).
-func (s *sighting) appendTo(record []byte) []byte {
+// appendTo appends the encoded event (see docs/internals/extensions.md).
+func (s *forwardedEvent) appendTo(record []byte) []byte {
 	w, e := recordWriter(record), s.Event
 	w.flag(s.HasRule)
 	w.number(s.Rule)
@@ -80,11 +80,11 @@ func (s *sighting) appendTo(record []byte) []byte {
 	return w
 }
 
-// parseSighting reads a record. It ignores bytes at the end, which later versions may
+// parseForwarded reads a record. It ignores bytes at the end, which later versions may
 // add.
-func parseSighting(record []byte) (sighting, error) {
+func parseForwarded(record []byte) (forwardedEvent, error) {
 	r, e := recordReader{rest: record}, new(event.Event)
-	s := sighting{Event: e, HasRule: r.flag(), Rule: r.number()}
+	s := forwardedEvent{Event: e, HasRule: r.flag(), Rule: r.number()}
 	for range r.length() {
 		s.Counts = append(s.Counts, attempt{Rule: r.number(), Complete: r.flag()})
 	}
@@ -152,7 +152,7 @@ func (w *recordWriter) fields(fields []event.DynamicField) {
 	}
 }
 
-// recordReader reads the fields of a record written by sighting.appendTo. After an
+// recordReader reads the fields of a record written by forwardedEvent.appendTo. After an
 // error, its methods return zero values.
 type recordReader struct {
 	rest []byte
@@ -162,7 +162,7 @@ type recordReader struct {
 func (r *recordReader) number() int {
 	n, size := binary.Varint(r.rest)
 	if size <= 0 {
-		r.rest, r.err = nil, errSighting
+		r.rest, r.err = nil, errForwarded
 		return 0
 	}
 	r.rest = r.rest[size:]
@@ -171,7 +171,7 @@ func (r *recordReader) number() int {
 
 func (r *recordReader) hash() (h uint64) {
 	if len(r.rest) < 8 {
-		r.rest, r.err = nil, errSighting
+		r.rest, r.err = nil, errForwarded
 		return 0
 	}
 	h, r.rest = binary.LittleEndian.Uint64(r.rest), r.rest[8:]
@@ -187,7 +187,7 @@ func (r *recordReader) flag() bool { return r.number() != 0 }
 func (r *recordReader) length() int {
 	n := r.number()
 	if n < 0 || n > len(r.rest) {
-		r.rest, r.err = nil, errSighting
+		r.rest, r.err = nil, errForwarded
 		return 0
 	}
 	return n
