@@ -100,7 +100,7 @@ func (w *worker) dropPlain(d *day, p *part, c compressed) error {
 // stopAtReserve wraps r in a reader that fails before its content takes the reserve of a file's disk.
 func stopAtReserve(beside *os.File, r io.Reader) io.Reader {
 	return readerFunc(func(buffer []byte) (int, error) {
-		if !diskreserve.Of(beside).AllowsUpkeep() {
+		if !diskreserve.Of(beside).AllowsMaintenance() {
 			return 0, diskreserve.ErrReached
 		}
 		return r.Read(buffer)

@@ -48,9 +48,9 @@ func (s Space) Floor() int64 { return min(maxFloor, s.Total/floorShare) }
 // Room returns the space that events and alerts may still take. It is negative below the floor.
 func (s Space) Room() int64 { return s.Free - s.Floor() }
 
-// AllowsUpkeep reports whether stored alerts may be compressed or indexed. That work may use half
+// AllowsMaintenance reports whether stored alerts may be compressed or indexed. That work may use half
 // of the floor, because compression is a way out of a full disk.
-func (s Space) AllowsUpkeep() bool { return s.Free >= s.Floor()/2 }
+func (s Space) AllowsMaintenance() bool { return s.Free >= s.Floor()/2 }
 
 // Days is the number of whole days until only the reserve is left on a disk.
 type Days int

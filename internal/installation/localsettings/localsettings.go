@@ -1,5 +1,5 @@
 // Package localsettings separates a node's own values from the settings that all nodes share, in the
-// text of ossec.conf, testudo.yaml and api.yaml. Share removes the own values, and Splice puts
+// text of ossec.conf, testudo.yaml and api.yaml. Share removes the own values, and Merge puts
 // another node's in their place. Comments and layout stay as they are
 // (docs/internals/settings.md#the-shared-form).
 package localsettings
@@ -146,9 +146,9 @@ func Share(file string, text []byte) ([]byte, error) {
 	return []byte(d.shared), err
 }
 
-// Splice inserts a node's own values into the shared form of a file. It takes them from present,
+// Merge inserts a node's own values into the shared form of a file. It takes them from present,
 // the node's version of the same file.
-func Splice(file string, shared, present []byte) ([]byte, error) {
+func Merge(file string, shared, present []byte) ([]byte, error) {
 	if same, err := Share(file, present); err != nil || string(same) == string(shared) {
 		return present, err
 	}
@@ -179,7 +179,7 @@ func Splice(file string, shared, present []byte) ([]byte, error) {
 	return nil, errLayout
 }
 
-// keepsValues reports whether a spliced YAML text has exactly the own values of present and the
+// keepsValues reports whether a merged YAML text has exactly the own values of present and the
 // other values of shared. Unusual YAML, such as a stray tag, can change the meaning of a line.
 func keepsValues(file, text string, shared, present []byte) bool {
 	if file == config.ConfPath {

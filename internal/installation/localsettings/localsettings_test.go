@@ -86,17 +86,17 @@ var cases = []struct{ name, file, master, own, want string }{
 	},
 }
 
-func TestSplice(t *testing.T) {
+func TestMerge(t *testing.T) {
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
 			shared, err := Share(c.file, []byte(c.master))
 			if err != nil || strings.Contains(string(shared), aKey) {
 				t.Fatalf("Share = %q, %v", shared, err)
 			}
-			if got, err := Splice(c.file, shared, []byte(c.own)); err != nil || string(got) != c.want {
-				t.Errorf("Splice: %v\n%s\nwant:\n%s", err, got, c.want)
+			if got, err := Merge(c.file, shared, []byte(c.own)); err != nil || string(got) != c.want {
+				t.Errorf("Merge: %v\n%s\nwant:\n%s", err, got, c.want)
 			}
-			if got, _ := Splice(c.file, shared, []byte(c.master)); string(got) != c.master {
+			if got, _ := Merge(c.file, shared, []byte(c.master)); string(got) != c.master {
 				t.Errorf("the master's own file became:\n%s", got)
 			}
 		})
@@ -125,9 +125,9 @@ func TestValues_Differences(t *testing.T) {
 	}
 }
 
-// FuzzSplice checks that a follower gets the master's shared values and keeps its own, and that a
-// second splice changes no value.
-func FuzzSplice(f *testing.F) {
+// FuzzMerge checks that a follower gets the master's shared values and keeps its own, and that a
+// second merge changes no value.
+func FuzzMerge(f *testing.F) {
 	for _, c := range cases {
 		f.Add(uint8(slices.Index(Files(), c.file)), c.master, c.own)
 	}
@@ -142,7 +142,7 @@ func FuzzSplice(f *testing.F) {
 				t.Fatalf("the shared form has %s:\n%s", path, shared)
 			}
 		}
-		got, err := Splice(file, shared, []byte(own))
+		got, err := Merge(file, shared, []byte(own))
 		if err != nil {
 			return
 		}
@@ -154,14 +154,14 @@ func FuzzSplice(f *testing.F) {
 			}
 			section, _, _ := strings.Cut(path, ".")
 			if file == config.ConfPath && slices.Contains([]string{"auth", "remote", "cluster"}, section) {
-				continue // TestSplice covers how these sections are paired
+				continue // TestMerge covers how these sections are paired
 			}
 			if !slices.Equal(sorted.Strings(slices.Values(result[path])), sorted.Strings(slices.Values(want))) {
 				t.Fatalf("%s is %q, want %q:\n%s", path, result[path], want, got)
 			}
 		}
-		if again, err := Splice(file, shared, got); err != nil || len(ValuesOf(file, again).Differences(result)) > 0 {
-			t.Fatalf("a second splice gives %v:\n%s\nafter:\n%s", err, again, got)
+		if again, err := Merge(file, shared, got); err != nil || len(ValuesOf(file, again).Differences(result)) > 0 {
+			t.Fatalf("a second merge gives %v:\n%s\nafter:\n%s", err, again, got)
 		}
 	})
 }

@@ -48,19 +48,19 @@ var (
 	ErrClosed = errors.New("the node closes the connection without an answer")
 )
 
-// clientFault is an error detected by the client itself. It wraps both a *errcode.Error,
+// clientError is an error detected by the client itself. It wraps both an *errcode.Error,
 // for the error code, and ErrSilent or ErrClosed.
-type clientFault struct {
-	fault    *errcode.Error
+type clientError struct {
+	numbered *errcode.Error
 	sentinel error
 }
 
-func (f clientFault) Error() string { return f.fault.Error() }
+func (e clientError) Error() string { return e.numbered.Error() }
 
 // Unwrap returns the sentinel error and the *errcode.Error.
-func (f clientFault) Unwrap() []error { return []error{f.sentinel, f.fault} }
+func (e clientError) Unwrap() []error { return []error{e.sentinel, e.numbered} }
 
-// ask sends a command and returns the answer. The error wraps a *errcode.Error: 3012 if
+// ask sends a command and returns the answer. The error wraps an *errcode.Error: 3012 if
 // no node runs, 3023 if a worker has no master. It also matches ErrSilent or ErrClosed
 // if the node doesn't answer, and fs.ErrPermission if this user may not use the socket.
 func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
@@ -82,9 +82,9 @@ func (c *Client) ask(ctx context.Context, command string, argument []byte) ([]by
 		case !ok:
 			return nil, err
 		case f.Code == errcode.RequestTimeout && !remote:
-			return nil, clientFault{f, ErrSilent}
+			return nil, clientError{f, ErrSilent}
 		case !remote && (errors.Is(f, io.EOF) || errors.Is(f, syscall.ECONNRESET) || errors.Is(f, syscall.EPIPE)):
-			return nil, clientFault{f, ErrClosed}
+			return nil, clientError{f, ErrClosed}
 		}
 		return nil, f
 	}

@@ -12,14 +12,14 @@ import (
 // ReconnectTime is the longest wait of Interrupt. A Wazuh worker tries to connect every 10 s.
 const ReconnectTime = 20 * time.Second
 
-// rollCallTimeout bounds how long a master that hangs delays the step of Interrupt.
-const rollCallTimeout = 5 * time.Second
+// listWorkersTimeout bounds how long a master that hangs delays the step of Interrupt.
+const listWorkersTimeout = 5 * time.Second
 
 // Interrupt runs a step that may cut the workers off from their master, and then waits for them, so
 // that the next command finds the whole cluster. Workers that stay away are no failure of the
 // step; progress names them.
 func (c *Client) Interrupt(ctx context.Context, timeout time.Duration, progress func(string), step func() error) error {
-	asking, cancel := context.WithTimeout(ctx, rollCallTimeout)
+	asking, cancel := context.WithTimeout(ctx, listWorkersTimeout)
 	defer cancel()
 	before, _ := c.Restart(asking, noderestart.Request{}) // without an answer, there is no worker to wait for
 	if err := step(); err != nil || len(before.Nodes) < 2 {

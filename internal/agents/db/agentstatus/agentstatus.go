@@ -23,7 +23,7 @@ var condition = status.Declaration{
 	Title:    "Most agents fell silent at once",
 }
 
-// Source is the part of the agent database that a Census uses.
+// Source is the part of the agent database that a Tracker uses.
 type Source interface {
 	// DisconnectSilent marks agents as disconnected if they are active or pending and
 	// have sent no keep-alive for longer than silence. It considers only agents with id
@@ -57,7 +57,7 @@ func Grace(silence time.Duration) time.Duration { return min(silence, 3*time.Min
 
 var errPages = errors.New("pagination makes no progress")
 
-// Config configures a Census.
+// Config configures a Tracker.
 type Config struct {
 	Source Source
 	// Silence is the time without a keep-alive after which an agent counts as
@@ -74,8 +74,8 @@ type Config struct {
 	Health   *status.Board
 }
 
-// Census periodically counts agents and disconnects the silent ones.
-type Census struct {
+// Tracker periodically counts agents and disconnects the silent ones.
+type Tracker struct {
 	cfg Config
 	log *slog.Logger
 
@@ -90,8 +90,8 @@ type Census struct {
 	latest Counts
 }
 
-// New returns a Census. It does nothing until Run is called.
-func New(cfg Config) *Census {
+// New returns a Tracker. It does nothing until Run is called.
+func New(cfg Config) *Tracker {
 	if cfg.Silence <= 0 {
 		cfg.Silence = 10 * time.Minute
 	}
@@ -99,7 +99,7 @@ func New(cfg Config) *Census {
 	if cfg.IsWorker == nil {
 		cfg.IsWorker = func() bool { return false }
 	}
-	return &Census{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
+	return &Tracker{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
 }
 
 // Run counts the agents every five seconds. It disconnects silent agents every minute, or
@@ -108,13 +108,13 @@ func New(cfg Config) *Census {
 // No agent is disconnected until Config.Silence has passed since the start, so that agents
 // have time to reconnect after this node was down. Run pauses for Grace after the node
 // becomes the master.
-func (c *Census) Run(ctx context.Context) error {
+func (t *Tracker) Run(ctx context.Context) error {
 	count := time.NewTimer(countInterval)
 	defer count.Stop()
-	sweepTimer := time.NewTimer(c.cfg.Silence)
+	sweepTimer := time.NewTimer(t.cfg.Silence)
 	defer sweepTimer.Stop()
-	c.count(ctx)
-	c.fillTimes(ctx)
+	t.count(ctx)
+	t.fillTimes(ctx)
 	for {
 		sweepIsDue := false
 		select {
@@ -122,16 +122,16 @@ func (c *Census) Run(ctx context.Context) error {
 			return nil
 		case <-count.C:
 			count.Reset(lifecycle.Aligned(countInterval))
-			c.count(ctx)
+			t.count(ctx)
 		case <-sweepTimer.C:
 			sweepIsDue = true
 		}
-		if tookOver := c.noteRole(); tookOver {
-			sweepTimer.Reset(Grace(c.cfg.Silence))
+		if tookOver := t.noteRole(); tookOver {
+			sweepTimer.Reset(Grace(t.cfg.Silence))
 		} else if sweepIsDue {
-			c.sweep(ctx)
-			c.fillTimes(ctx)
-			sweepTimer.Reset(min(c.cfg.Silence, maxSweepInterval))
+			t.sweep(ctx)
+			t.fillTimes(ctx)
+			sweepTimer.Reset(min(t.cfg.Silence, maxSweepInterval))
 		}
 	}
 }
@@ -139,69 +139,69 @@ func (c *Census) Run(ctx context.Context) error {
 // noteRole reports whether the node has become the master since the last call. Any change
 // of role clears the health warning about a mass timeout, because the node is then
 // responsible for a different set of agents.
-func (c *Census) noteRole() (tookOver bool) {
-	if c.isWorker == c.cfg.IsWorker() {
+func (t *Tracker) noteRole() (tookOver bool) {
+	if t.isWorker == t.cfg.IsWorker() {
 		return false
 	}
-	c.isWorker, c.connectedBefore = !c.isWorker, 0
-	c.cfg.Health.Clear(condition)
-	return !c.isWorker
+	t.isWorker, t.connectedBefore = !t.isWorker, 0
+	t.cfg.Health.Clear(condition)
+	return !t.isWorker
 }
 
 // elsewhere returns the number of other nodes' agents that a worker's database shows as
 // connected; 0 on a master. These rows are copies, which only the master times out.
-func (c *Census) elsewhere(counts Counts) (n int) {
+func (t *Tracker) elsewhere(counts Counts) (n int) {
 	for node, states := range counts.ByNode {
-		if c.isWorker && node != c.cfg.Node && node != unknownNode {
+		if t.isWorker && node != t.cfg.Node && node != unknownNode {
 			n += states[agent.Active] + states[agent.Pending]
 		}
 	}
 	return n
 }
 
-func (c *Census) fillTimes(ctx context.Context) {
-	if err := c.cfg.Source.FillUnknownTimes(ctx); err == nil {
-		c.fillFailures.Recovered(c.log, "Filling in missing timestamps of agents works again.")
+func (t *Tracker) fillTimes(ctx context.Context) {
+	if err := t.cfg.Source.FillUnknownTimes(ctx); err == nil {
+		t.fillFailures.Recovered(t.log, "Filling in missing timestamps of agents works again.")
 	} else if ctx.Err() == nil {
-		c.fillFailures.Fail(c.log, slog.LevelWarn, "Can't fill in missing timestamps of agents; retrying.", slog.Any("error", err))
+		t.fillFailures.Fail(t.log, slog.LevelWarn, "Can't fill in missing timestamps of agents; retrying.", slog.Any("error", err))
 	}
 }
 
 // sweep disconnects silent agents and reports them in the log, the metrics and the
 // node's health.
-func (c *Census) sweep(ctx context.Context) {
-	before := c.Latest()
-	n, err := c.Disconnect(ctx)
+func (t *Tracker) sweep(ctx context.Context) {
+	before := t.Latest()
+	n, err := t.Disconnect(ctx)
 	if ctx.Err() != nil {
 		return
 	}
 	if err == nil {
-		c.count(ctx)
+		t.count(ctx)
 	}
 	if n > 0 {
-		c.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", c.cfg.Silence))
-		c.cfg.Metrics.Add(timedOutTotal, int64(n))
+		t.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", t.cfg.Silence))
+		t.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	present := before.connected() - c.elsewhere(before)
+	present := before.connected() - t.elsewhere(before)
 	if n >= manySilent && n > present/2 {
-		c.connectedBefore = present
-		c.cfg.Health.Raise(condition,
+		t.connectedBefore = present
+		t.cfg.Health.Raise(condition,
 			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
 			"Check that their nodes are running and that the network and any load balancer in front of them work.")
 	}
 	if err != nil {
-		c.sweepFailures.Fail(c.log, slog.LevelError, "Can't mark silent agents as disconnected; retrying.", slog.Any("error", err))
+		t.sweepFailures.Fail(t.log, slog.LevelError, "Can't mark silent agents as disconnected; retrying.", slog.Any("error", err))
 		return
 	}
-	c.sweepFailures.Recovered(c.log, "Marking silent agents as disconnected works again.")
+	t.sweepFailures.Recovered(t.log, "Marking silent agents as disconnected works again.")
 }
 
 // Disconnect marks the agents that have been silent for too long as disconnected. It
 // returns their number, which is valid even if err isn't nil.
-func (c *Census) Disconnect(ctx context.Context) (n int, err error) {
+func (t *Tracker) Disconnect(ctx context.Context) (n int, err error) {
 	after := agent.Manager
 	for {
-		page, more, err := c.cfg.Source.DisconnectSilent(ctx, after, c.cfg.Silence, synced)
+		page, more, err := t.cfg.Source.DisconnectSilent(ctx, after, t.cfg.Silence, synced)
 		if err != nil {
 			return n, err
 		}
@@ -212,12 +212,12 @@ func (c *Census) Disconnect(ctx context.Context) (n int, err error) {
 			return n, fmt.Errorf("read disconnected agents: %w", err)
 		}
 		n += len(rows)
-		if c.cfg.Disconnected != nil && len(rows) > 0 {
+		if t.cfg.Disconnected != nil && len(rows) > 0 {
 			ids := make([]agent.ID, len(rows))
 			for i := range rows {
 				ids[i] = rows[i].ID
 			}
-			c.cfg.Disconnected(ids)
+			t.cfg.Disconnected(ids)
 		}
 		if !more {
 			return n, nil

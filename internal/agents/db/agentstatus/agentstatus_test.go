@@ -108,8 +108,8 @@ func (t *fakeSource) withLock(f func()) {
 	f()
 }
 
-// startCensus runs a Census until the test ends. Call it inside a synctest bubble.
-func startCensus(t *testing.T, cfg Config) *Census {
+// startTracker runs a Tracker until the test ends. Call it inside a synctest bubble.
+func startTracker(t *testing.T, cfg Config) *Tracker {
 	t.Helper()
 	c := New(cfg)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -133,7 +133,7 @@ func advance(d time.Duration) {
 func TestRun_DisconnectsSilentAgents(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := newFakeSource(7, "w1")
-		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute})
+		c := startTracker(t, Config{Source: db, Silence: 10 * time.Minute})
 		advance(10*time.Minute - time.Second)
 		if len(db.calls) > 0 {
 			t.Errorf("swept too early: %v", db.calls)
@@ -157,7 +157,7 @@ func TestRun_DisconnectsSilentAgents(t *testing.T) {
 func TestRun_ShortSilence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := newFakeSource(1, "")
-		c := startCensus(t, Config{Source: db, Silence: 2 * time.Second})
+		c := startTracker(t, Config{Source: db, Silence: 2 * time.Second})
 		advance(5 * time.Second)
 		if len(db.calls) != 2 || c.Latest().ByState[agent.Disconnected] != 1 {
 			t.Errorf("calls %v, %v", db.calls, c.Latest().ByState)
@@ -168,7 +168,7 @@ func TestRun_ShortSilence(t *testing.T) {
 func TestRun_ManyFallSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, board := newFakeSource(20, "w1"), status.NewBoard()
-		c := startCensus(t, Config{Source: db, Silence: time.Minute, Health: board})
+		c := startTracker(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Collect(maps.Keys(db.state))
 		advance(70 * time.Second)
 		db.keepAlive(ids[:5]...)
@@ -192,7 +192,7 @@ func TestRun_PausesAfterATakeover(t *testing.T) {
 		var isWorker atomic.Bool
 		isWorker.Store(true)
 		db := newFakeSource(20, "w1")
-		c := startCensus(t, Config{Source: db, Silence: 10 * time.Minute, IsWorker: isWorker.Load, Node: "m"})
+		c := startTracker(t, Config{Source: db, Silence: 10 * time.Minute, IsWorker: isWorker.Load, Node: "m"})
 		advance(11*time.Minute - time.Second)
 		isWorker.Store(false)
 		advance(2 * time.Minute)
@@ -218,7 +218,7 @@ func TestRun_AsAWorker(t *testing.T) {
 			for id := range agent.ID(own) {
 				db.node[id+1], db.seen[id+1] = "m", time.Now()
 			}
-			c := startCensus(t, Config{Source: db, Silence: time.Minute, Health: board, IsWorker: func() bool { return true }, Node: "m"})
+			c := startTracker(t, Config{Source: db, Silence: time.Minute, Health: board, IsWorker: func() bool { return true }, Node: "m"})
 			advance(3 * time.Minute)
 			got := ""
 			for _, raised := range board.All() {
@@ -234,7 +234,7 @@ func TestRun_AsAWorker(t *testing.T) {
 func TestRun_RemovingSilentAgentsClearsWarning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, board := newFakeSource(20, "w1"), status.NewBoard()
-		startCensus(t, Config{Source: db, Silence: time.Minute, Health: board})
+		startTracker(t, Config{Source: db, Silence: time.Minute, Health: board})
 		ids := slices.Sorted(maps.Keys(db.state))
 		advance(70 * time.Second)
 		db.keepAlive(ids[:5]...)
@@ -258,7 +258,7 @@ func TestRun_RemovingSilentAgentsClearsWarning(t *testing.T) {
 func TestRun_SurvivesADatabaseThatFails(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := newFakeSource(3, "w1")
-		c := startCensus(t, Config{Source: db, Silence: time.Minute})
+		c := startTracker(t, Config{Source: db, Silence: time.Minute})
 		db.withLock(func() { db.err = errors.New("away") })
 		advance(3 * time.Minute)
 		if got := c.Latest().ByState[agent.Active]; got != 3 {

@@ -30,34 +30,34 @@ type Counts struct {
 func (c Counts) connected() int { return c.ByState[agent.Active] + c.ByState[agent.Pending] }
 
 // Latest returns the most recent counts. Their maps are never modified afterwards.
-func (c *Census) Latest() Counts {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.latest
+func (t *Tracker) Latest() Counts {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.latest
 }
 
 // count counts the agents and updates the metrics.
-func (c *Census) count(ctx context.Context) {
-	byNode, err := c.cfg.Source.CountAgents(ctx)
+func (t *Tracker) count(ctx context.Context) {
+	byNode, err := t.cfg.Source.CountAgents(ctx)
 	if ctx.Err() != nil {
 		return
 	}
 	if err != nil {
-		c.countFailures.Fail(c.log, slog.LevelWarn, "Can't count agents; retrying.", slog.Any("error", err))
+		t.countFailures.Fail(t.log, slog.LevelWarn, "Can't count agents; retrying.", slog.Any("error", err))
 		return
 	}
-	c.countFailures.Recovered(c.log, "Counting agents works again.")
+	t.countFailures.Recovered(t.log, "Counting agents works again.")
 	counts := sumUp(byNode)
-	c.mu.Lock()
-	c.latest = counts
-	c.mu.Unlock()
-	c.publish(counts)
+	t.mu.Lock()
+	t.latest = counts
+	t.mu.Unlock()
+	t.publish(counts)
 	// After a mass timeout, clear the health warning once the number of connected
 	// agents is back to half of what it was. If agents have been removed since, half of
 	// all remaining agents is enough.
-	if c.connectedBefore > 0 && counts.connected()-c.elsewhere(counts) >= min(c.connectedBefore, counts.Total)/2 {
-		c.connectedBefore = 0
-		c.cfg.Health.Clear(condition)
+	if t.connectedBefore > 0 && counts.connected()-t.elsewhere(counts) >= min(t.connectedBefore, counts.Total)/2 {
+		t.connectedBefore = 0
+		t.cfg.Health.Clear(condition)
 	}
 }
 
@@ -95,20 +95,20 @@ func sumUp(byNode map[string]map[agent.Status]int) Counts {
 	return counts
 }
 
-func (c *Census) publish(counts Counts) {
+func (t *Tracker) publish(counts Counts) {
 	for _, state := range agent.Statuses() {
-		c.cfg.Metrics.Set(agentsByState, float64(counts.ByState[state]), string(state))
+		t.cfg.Metrics.Set(agentsByState, float64(counts.ByState[state]), string(state))
 	}
-	for node := range c.published {
+	for node := range t.published {
 		if counts.ByNode[node] == nil {
-			delete(c.published, node)
-			c.cfg.Metrics.Delete(agentsByNode, node)
+			delete(t.published, node)
+			t.cfg.Metrics.Delete(agentsByNode, node)
 		}
 	}
 	for node, states := range counts.ByNode {
-		c.published[node] = true
+		t.published[node] = true
 		for _, state := range agent.Statuses() {
-			c.cfg.Metrics.Set(agentsByNode, float64(states[state]), node, string(state))
+			t.cfg.Metrics.Set(agentsByNode, float64(states[state]), node, string(state))
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (r InfoSink) SetSyncInfo(ctx context.Context, list []byte) error {
 }
 
 // Table adapts the embedded agent database to the interfaces of reconcile, groups and
-// census.
+// agentstatus.
 type Table struct{ *agentdb.Store }
 
 // InsertGroup implements reconcile.Groups. An existing group is no error, because the

@@ -225,7 +225,7 @@ func (x *Indexer) index(ctx context.Context, s *fileState, isGrowing bool, r *Re
 	}
 
 	x.report.setLag(s.fileKey, f.Rest(isGrowing).Left())
-	if !diskreserve.Of(f.data).AllowsUpkeep() {
+	if !diskreserve.Of(f.data).AllowsMaintenance() {
 		return name, diskreserve.ErrReached
 	}
 	out, err := f.openIndex()

@@ -71,7 +71,7 @@ type block struct {
 }
 
 func (w *writer) append(e *Extent, body []byte) error {
-	if !diskreserve.Of(w.out).AllowsUpkeep() {
+	if !diskreserve.Of(w.out).AllowsMaintenance() {
 		return diskreserve.ErrReached
 	}
 	w.record = appendRecord(w.record[:0], e, body)

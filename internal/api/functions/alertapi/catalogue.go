@@ -15,41 +15,41 @@ const (
 // maxIndexedNodes bounds the present and former nodes whose alerts are found in the indexer.
 const maxIndexedNodes = 1000
 
-// census holds the time range of each node's documents in the indexer, for all queries and users.
-type census struct {
-	nodes   map[string]holding
-	reduced holding // the fallback documents, whose fields are incomplete
+// nodeRanges holds the time range of each node's documents in the indexer, for all queries and users.
+type nodeRanges struct {
+	nodes   map[string]timeRange
+	reduced timeRange // the fallback documents, whose fields are incomplete
 	problems
 }
 
-// holding is the time range of a set of documents. It is zero if the set is empty.
-type holding struct{ first, last time.Time }
+// timeRange spans a set of documents. It is zero if the set is empty.
+type timeRange struct{ first, last time.Time }
 
-var holdingAggs = object{"first": object{"min": object{"field": timeField}}, "last": object{"max": object{"field": timeField}}}
+var rangeAggs = object{"first": object{"min": object{"field": timeField}}, "last": object{"max": object{"field": timeField}}}
 
-func holdingOf(bucket tree) holding {
+func timeRangeOf(bucket tree) timeRange {
 	if bucket.count() == 0 {
-		return holding{}
+		return timeRange{}
 	}
-	return holding{time.UnixMilli(bucket.at("first").number("value")).UTC(), time.UnixMilli(bucket.at("last").number("value")).UTC()}
+	return timeRange{time.UnixMilli(bucket.at("first").number("value")).UTC(), time.UnixMilli(bucket.at("last").number("value")).UTC()}
 }
 
-// census sends the same request each time, so the indexer answers from its cache for every index
+// timeRanges sends the same request each time, so the indexer answers from its cache for every index
 // that hasn't changed.
-func (in *indices) census(ctx context.Context) (*census, error) {
-	return in.censuses.get(ctx, "", func(ctx context.Context) (*census, error) {
-		c := &census{nodes: map[string]holding{}}
+func (in *indices) timeRanges(ctx context.Context) (*nodeRanges, error) {
+	return in.rangeCache.get(ctx, "", func(ctx context.Context) (*nodeRanges, error) {
+		c := &nodeRanges{nodes: map[string]timeRange{}}
 		found, err := in.aggregate(ctx, &c.problems, allOf(), object{
-			"nodes":   object{"terms": object{"field": nodeName, "missing": in.Store.cfg.Node, "size": maxIndexedNodes}, "aggs": holdingAggs},
-			"reduced": object{"filter": anyOf(exists("testudo.error"), exists("message")), "aggs": holdingAggs},
+			"nodes":   object{"terms": object{"field": nodeName, "missing": in.Store.cfg.Node, "size": maxIndexedNodes}, "aggs": rangeAggs},
+			"reduced": object{"filter": anyOf(exists("testudo.error"), exists("message")), "aggs": rangeAggs},
 		})
 		for _, b := range found.buckets("nodes") {
-			c.nodes[b.text("key")] = holdingOf(b)
+			c.nodes[b.text("key")] = timeRangeOf(b)
 		}
 		if found.at("nodes").number("sum_other_doc_count") > 0 {
 			c.report("The indexer has alerts of more than %d nodes; those with the fewest aren’t searched.", maxIndexedNodes)
 		}
-		c.reduced = holdingOf(found.at("reduced"))
+		c.reduced = timeRangeOf(found.at("reduced"))
 		return c, err
 	})
 }

@@ -13,12 +13,12 @@ type fallback struct {
 	in           *indices
 	since, until time.Time // zero if unlimited
 
-	census *census
+	ranges *nodeRanges
 	before map[string]time.Time // the nodes whose alerts the indexer supplies, and up to when; zero if unlimited
 	former time.Time            // the limit for nodes that have left the cluster
 
-	lost      []Loss          // request.Lost, without the parts that the bucket has
-	delivered map[int]holding // the indexer's alerts of each loss, by its index in lost
+	lost      []Loss            // request.Lost, without the parts that the bucket has
+	delivered map[int]timeRange // the indexer's alerts of each loss, by its index in lost
 
 	notes []string
 	gaps  []Gap // of nodes that have no part
@@ -110,7 +110,7 @@ func (f *fallback) waitForNodes(ctx context.Context) {
 func (f *fallback) divide(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, indexerTimeout)
 	defer cancel()
-	if f.census, err = f.in.census(ctx); err != nil {
+	if f.ranges, err = f.in.timeRanges(ctx); err != nil {
 		return err
 	}
 	f.before = map[string]time.Time{}
@@ -121,7 +121,7 @@ func (f *fallback) divide(ctx context.Context) (err error) {
 			f.former = p.Oldest
 		}
 	}
-	for name, held := range f.census.nodes {
+	for name, held := range f.ranges.nodes {
 		limit := f.former
 		isSilent := f.unknown != nil
 		if p := f.partOf(name); p != nil {
@@ -146,7 +146,7 @@ func (f *fallback) partOf(node string) *part {
 // first returns the oldest time that the indexer supplies, or zero.
 func (f *fallback) first() (first time.Time) {
 	for name := range f.before {
-		if t := f.census.nodes[name].first; isBefore(t, first) {
+		if t := f.ranges.nodes[name].first; isBefore(t, first) {
 			first = t
 		}
 	}

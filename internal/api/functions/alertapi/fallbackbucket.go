@@ -60,7 +60,7 @@ func (f *fallback) keepUnsettled(p *part) {
 func (f *fallback) fillHoles() {
 	for node, c := range f.fromBucket.coverages() {
 		limit, isSupplied := f.before[node]
-		held := f.census.nodes[node]
+		held := f.ranges.nodes[node]
 		c.Holes = slices.DeleteFunc(slices.Clone(c.Holes), func(hole period) bool {
 			hole = f.inPeriod(hole)
 			isDelivered := held.first.UnixMilli() <= hole.First && hole.Last <= held.last.UnixMilli()

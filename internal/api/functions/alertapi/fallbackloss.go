@@ -14,7 +14,7 @@ func (in *indices) ofLoss(l Loss) object {
 
 // findLost looks up the indexer's first and last alert in each lost period.
 func (f *fallback) findLost(ctx context.Context) error {
-	f.delivered = map[int]holding{}
+	f.delivered = map[int]timeRange{}
 	if len(f.lost) == 0 {
 		return nil
 	}
@@ -22,11 +22,11 @@ func (f *fallback) findLost(ctx context.Context) error {
 	periods := make([]object, len(f.lost))
 	for i, l := range f.lost {
 		periods[i] = f.in.ofLoss(l)
-		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": holdingAggs}
+		aggs["lost"+strconv.Itoa(i)] = object{"filter": periods[i], "aggs": rangeAggs}
 	}
 	found, err := f.in.aggregate(ctx, new(problems), f.notInBucket(anyOf(periods...)), aggs) // a failed shard leaves a gap
 	for i, l := range f.lost {
-		held := holdingOf(found.at("lost" + strconv.Itoa(i)))
+		held := timeRangeOf(found.at("lost" + strconv.Itoa(i)))
 		if !held.first.IsZero() && l.Cause != Unanalysed {
 			f.delivered[i] = held
 		}
@@ -59,7 +59,7 @@ func (f *fallback) accountForLosses(trouble string) {
 		if trouble != "" {
 			f.gaps = append(f.gaps, Gap{Node: l.Node, Partial: true, Reason: trouble})
 		}
-		hasEarlier := isBefore(f.census.nodes[l.Node].first, l.From) // the delivery had begun by then
+		hasEarlier := isBefore(f.ranges.nodes[l.Node].first, l.From) // the delivery had begun by then
 		if !hasEarlier && held.first.After(l.From) {
 			head := l
 			head.Until = held.first.Add(-time.Millisecond)

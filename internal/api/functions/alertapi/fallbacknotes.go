@@ -48,7 +48,7 @@ func (f *fallback) blame(failure string) {
 // nil if the indexer supplies nothing.
 func (f *fallback) account(s *indexerSearch) {
 	trouble := func(isSupplied bool) string {
-		problems := f.census.all()
+		problems := f.ranges.all()
 		if isSupplied {
 			problems = append(problems, s.all()...)
 		}
@@ -70,7 +70,7 @@ func (f *fallback) account(s *indexerSearch) {
 	}
 	f.fillHoles()
 	f.notes = append(f.notes, s.notes.all()...)
-	reduced := f.census.reduced
+	reduced := f.ranges.reduced
 	readsFields := f.Text+strings.Join(f.Top, "") != ""
 	hasReduced := !reduced.first.IsZero() && isBefore(reduced.first, f.until) && !reduced.last.Before(f.since)
 	if readsFields && hasReduced {
@@ -82,7 +82,7 @@ func (f *fallback) account(s *indexerSearch) {
 // accountFor handles a node of the cluster whose answer lacks something.
 func (f *fallback) accountFor(p *part) {
 	name := p.node.Name
-	held := f.census.nodes[name]
+	held := f.ranges.nodes[name]
 	isInBucket := f.fromBucket.coverages()[name] != nil // the bucket then says what is missing before its last upload
 	wasPruned := !isInBucket && p.Pruned && !isLost(f.Lost, name, f.since, p.Oldest)
 	limit, isSupplied := f.before[name]
@@ -121,7 +121,7 @@ func (f *fallback) keepUndelivered(p *part) {
 	if c := f.fromBucket.coverages()[p.node.Name]; c != nil && c.Replaces && c.Tail == "" {
 		return // the bucket has the end of the period
 	}
-	settled := f.census.nodes[p.node.Name].last.Add(-deliverySkew)
+	settled := f.ranges.nodes[p.node.Name].last.Add(-deliverySkew)
 	query, _ := alertquery.Parse(f.Text) // Search has validated it
 	if isBefore(settled, f.until) && mayMatchOn(query, p.node.Name) {
 		p.fails(fmt.Sprintf("It can’t be asked, and the indexer may lack its alerts from %s on.", minute(settled)))
@@ -154,8 +154,8 @@ func (f *fallback) accountForOthers(trouble string) {
 // noteLeftOut names the former nodes that have alerts in the time that the files cover.
 func (f *fallback) noteLeftOut() {
 	var names []string
-	for _, name := range sorted.Keys(f.census.nodes) {
-		held := f.census.nodes[name]
+	for _, name := range sorted.Keys(f.ranges.nodes) {
+		held := f.ranges.nodes[name]
 		isAccounted := f.partOf(name) != nil || isLost(f.Lost, name, f.since, f.until)
 		isInPeriod := !held.last.Before(f.since) && isBefore(held.first, f.until)
 		exceedsLimit := !isBefore(held.last, f.former) && isBefore(f.former, f.until)

@@ -86,7 +86,7 @@ func (x *Indexer) indices(archives bool) *indices {
 	if x.kinds[archives] == nil {
 		x.kinds[archives] = &indices{
 			IndexerConfig: x.cfg, client: x.client, archives: archives,
-			censuses: cache[*census]{keep: keepCatalogue, limit: 1}, mappings: cache[fieldTypes]{keep: keepCatalogue, limit: 1},
+			rangeCache: cache[*nodeRanges]{keep: keepCatalogue, limit: 1}, mappings: cache[fieldTypes]{keep: keepCatalogue, limit: 1},
 		}
 	}
 	return x.kinds[archives]
@@ -95,10 +95,10 @@ func (x *Indexer) indices(archives bool) *indices {
 // indices reads the cluster's documents of one kind: alerts or archives.
 type indices struct {
 	IndexerConfig
-	client   *opensearch.Client
-	archives bool
-	censuses cache[*census]
-	mappings cache[fieldTypes]
+	client     *opensearch.Client
+	archives   bool
+	rangeCache cache[*nodeRanges]
+	mappings   cache[fieldTypes]
 
 	lacksCancel atomic.Bool // the indexer has refused cancelParameter
 }

@@ -56,7 +56,7 @@ func (s *indexerSearch) countGroups(ctx context.Context, _ *reply) error {
 	c.groups = map[groupKey]*countedGroup{}
 	c.rules = map[int]int{}
 	aggs := object{"level": object{"max": object{"field": alertquery.RuleLevel}}}
-	maps.Copy(aggs, holdingAggs)
+	maps.Copy(aggs, rangeAggs)
 	isCut, err := s.eachBucket(ctx, s.matches(), groupFields, aggs, bucketsPerPage, maxCountedGroups, func(b tree) {
 		key := groupKeyOf(b)
 		first := b.at("first").number("value")

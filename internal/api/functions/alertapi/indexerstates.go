@@ -187,7 +187,7 @@ func (s *indexerSearch) seenAggs() object {
 	}
 	byNode := object{"field": nodeName, "missing": s.Store.cfg.Node, "size": maxIndexedNodes}
 	return object{
-		"nodes":  object{"terms": byNode, "aggs": holdingAggs},
+		"nodes":  object{"terms": byNode, "aggs": rangeAggs},
 		"lowest": object{"min": object{"field": alertquery.RuleLevel}},
 		"closed": object{"filter": s.closed},
 	}
@@ -197,7 +197,7 @@ func (s *indexerSearch) seenAggs() object {
 func seenIn(bucket tree, g *Group) Seen {
 	seen := Seen{Lowest: int(bucket.at("lowest").number("value")), Closed: min(bucket.at("closed").count(), g.Count)}
 	for _, node := range bucket.buckets("nodes") {
-		held := holdingOf(node)
+		held := timeRangeOf(node)
 		last := min(held.last.UnixMilli(), g.Last.UnixMilli())
 		span := inbox.Span{Node: node.text("key"), To: inbox.LastFile, First: held.first.UnixMilli(), Last: last}
 		seen.Spans = append(seen.Spans, span)

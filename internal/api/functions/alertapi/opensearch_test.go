@@ -73,7 +73,7 @@ func (w *indexedWorld) send(cluster, node, lines string) {
 		return ""
 	})
 	w.server.Count(w.t, "wazuh-*") // refreshes
-	w.cfg.Indexer.client = nil     // forgets the census
+	w.cfg.Indexer.client = nil     // forgets the time ranges
 }
 
 // sendFiles indexes the files of all nodes.

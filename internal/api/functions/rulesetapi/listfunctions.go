@@ -117,14 +117,14 @@ func (a *API) getListFile(ctx context.Context, c *dapi.Call, args listFileArgs) 
 	text, _, err := a.disk.readFile(f.path(), a.cfg.FileBytes)
 	switch {
 	case err != nil:
-		r.Fail(listKind.fault(f, err), errcode.TextID(name))
+		r.Fail(listKind.apiError(f, err), errcode.TextID(name))
 		return r, nil
 	case args.Raw:
 		return rawText(text)
 	}
 	entries, err := parseList(text)
 	if err != nil {
-		r.Fail(listKind.fault(f, err), errcode.TextID(name))
+		r.Fail(listKind.apiError(f, err), errcode.TextID(name))
 		return r, nil
 	}
 	r.Items, r.Total = []json.RawMessage{entriesToJSON(entries)}, 1

@@ -203,15 +203,15 @@ func failBroken[T any](r *result.Affected, k *kind, broken []*parsedFile[T], cho
 		switch {
 		case !chosen(b.file) || errors.Is(b.err, fs.ErrNotExist):
 		case len(r.Failed) < maxReasons:
-			r.Fail(k.fault(b.file, b.err), errcode.TextID(b.file.path()))
+			r.Fail(k.apiError(b.file, b.err), errcode.TextID(b.file.path()))
 		default:
 			r.Fail(further, errcode.TextID(b.file.path()))
 		}
 	}
 }
 
-// fault converts an error from reading or parsing f to an API error.
-func (k *kind) fault(f file, err error) *errcode.Error {
+// apiError converts an error from reading or parsing f to an API error.
+func (k *kind) apiError(f file, err error) *errcode.Error {
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return errcode.Wrap(k.forbidden, f.path(), err)
@@ -250,14 +250,14 @@ func (a *API) getFile(c *dapi.Call, k *kind, r *result.Affected, args getFileArg
 	}
 	text, _, err := a.disk.readFile(files[at].path(), a.cfg.FileBytes)
 	if err != nil {
-		r.Fail(k.fault(files[at], err), errcode.TextID(name))
+		r.Fail(k.apiError(files[at], err), errcode.TextID(name))
 		return r, nil
 	}
 	if args.Raw {
 		return rawText(text)
 	}
 	if r.Items, err = fileToJSON(name, text); err != nil {
-		r.Fail(k.fault(files[at], err), errcode.TextID(name))
+		r.Fail(k.apiError(files[at], err), errcode.TextID(name))
 	}
 	r.Total = len(r.Items)
 	return r, nil

@@ -89,7 +89,7 @@ func TestErrorNumbersHaveTexts(t *testing.T) {
 	}
 	slices.Sort(unknown)
 	if unknown != nil {
-		t.Errorf("package fault doesn't define %v", slices.Compact(unknown))
+		t.Errorf("package errcode doesn't define %v", slices.Compact(unknown))
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-const upkeepInterval = time.Second
+const renewalCheckInterval = time.Second
 
 // notRenewed means that the master can't renew certificates
 // (docs/reference/identities.md#certificates).
@@ -29,7 +29,7 @@ var notRenewed = status.Declaration{
 // Run renews the certificates of the nodes that are present, until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	var failures logging.Recurring
-	for lifecycle.WaitTick(ctx, min(upkeepInterval, m.cfg.Lifetime/10)) {
+	for lifecycle.WaitTick(ctx, min(renewalCheckInterval, m.cfg.Lifetime/10)) {
 		switch err := m.renew(ctx); {
 		case err == nil:
 			m.cfg.Health.Clear(notRenewed)

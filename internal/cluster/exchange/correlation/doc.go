@@ -1,6 +1,6 @@
 // Package correlation carries events from workers to the master, for rules that count
-// events across the whole cluster (docs/reference/rules.md#counts-of-frequency-rules). A "sighting" is the record of
-// one such event; this package treats it as opaque bytes.
+// events across the whole cluster (docs/reference/rules.md#counts-of-frequency-rules). It treats the
+// record of a forwarded event as opaque bytes. Messages and metrics call such an event a "sighting".
 //
 // A worker sends one batch at a time and repeats it until the master confirms it. The
 // master recognises a repeated batch by its id, so no event counts twice.

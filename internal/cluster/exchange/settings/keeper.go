@@ -293,7 +293,7 @@ func (k *Keeper) findEdits(local, next Set) (files, names []string) {
 	for _, file := range local.changesTo(next).paths() {
 		unedited := k.installedFiles()[file]
 		if slices.Contains(localsettings.Files(), file) {
-			unedited, _ = localsettings.Splice(file, unedited, local[file]) // after an error, the file counts as edited
+			unedited, _ = localsettings.Merge(file, unedited, local[file]) // after an error, the file counts as edited
 		}
 		now, err := k.share(file, local[file])
 		was, _ := k.share(file, unedited)

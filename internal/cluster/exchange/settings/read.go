@@ -243,7 +243,7 @@ func render(set, own Set) (Set, error) {
 			next.put(file, own[file])
 			continue
 		}
-		text, err := localsettings.Splice(file, set[file], own[file])
+		text, err := localsettings.Merge(file, set[file], own[file])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
