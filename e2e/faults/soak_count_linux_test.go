@@ -35,7 +35,7 @@ func (s *soak) checkAgents() {
 			return err == nil && c.Wrong == 0
 		})
 		db.Close()
-		s.await("no data of agent "+r.id.String()+" is in doubt", func() bool {
+		s.await("no data of agent "+r.id.String()+" is stale", func() bool {
 			return !slices.ContainsFunc([]string{"GET /syscheck/%s", "GET /syscollector/%s/packages"}, func(request string) bool {
 				answer, err := s.call(s.t.Context(), r.node, fmt.Sprintf(request, r.id))
 				return err != nil || !strings.Contains(string(answer), `"total_failed_items": 0`)

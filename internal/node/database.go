@@ -328,7 +328,7 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
 			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))
 		},
-		Doubt:          db.stays.doubt,
+		StaleParts:     db.stays.staleParts,
 		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
 	})
 }

@@ -139,7 +139,7 @@ func (s *stays) Line(id agent.ID) datamove.Line {
 
 // Send implements datamove.Agents.
 func (s *stays) Send(id agent.ID, command string) {
-	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data stays in doubt without a reply
+	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data remains stale without a reply
 }
 
 // Request implements datamove.Agents.
@@ -163,10 +163,10 @@ func (s *stays) SetMemory(id agent.ID, m datamove.Memory) error {
 	return errors.Join(s.analyser.SetLastLogs(name, m.Logs), s.hosts.Adopt(id.String(), m.Hosts))
 }
 
-// doubt implements inventoryindex.Config.Doubt. s may be nil.
-func (s *stays) doubt(id agent.ID) agenttable.Parts {
+// staleParts implements inventoryindex.Config.StaleParts. s may be nil.
+func (s *stays) staleParts(id agent.ID) agenttable.Parts {
 	if s == nil {
 		return 0
 	}
-	return s.keeper.Doubt(id)
+	return s.keeper.StaleParts(id)
 }

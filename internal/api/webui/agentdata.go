@@ -28,8 +28,8 @@ type agentView struct {
 	Agent        agentItem
 	Tab, Heading string
 	Absent       *problem  // why there is nothing to show
-	InDoubt      bool      // the data may be incomplete or outdated
-	AsOf         time.Time // when data in doubt was last current; zero if that is unknown
+	IsStale      bool      // the data may be incomplete or outdated
+	AsOf         time.Time // when stale data was last current; zero if that is unknown
 	IsUndated    bool      // the node doesn't know the data's age, as with Wazuh's nodes
 }
 
@@ -47,7 +47,7 @@ var (
 
 // unreported says that the agent has sent no data. what is a plural noun, such as "packages".
 func (v *agentView) unreported(s dataSource, what string) *problem {
-	if v.InDoubt {
+	if v.IsStale {
 		return &problem{http.StatusOK, "This node has no " + what + " of " + v.Agent.Name + " yet.",
 			"That doesn’t mean that the agent has none."}
 	}
@@ -63,8 +63,8 @@ func (h *Handler) readData(r *request, v *agentView, s dataSource, what, target 
 	var found affected[dataItem]
 	err := h.get(r, target, &found)
 	failed := found.Data.Failed
-	if len(failed) == 1 && errcode.Code(failed[0].Error.Code) == errcode.DataInDoubt {
-		v.InDoubt = true
+	if len(failed) == 1 && errcode.Code(failed[0].Error.Code) == errcode.DataStale {
+		v.IsStale = true
 		v.AsOf = found.Data.AsOf[v.Agent.ID]
 		failed = nil
 	}

@@ -179,7 +179,7 @@ func (h *Handler) agentChecks(r *request) (content, error) {
 			p.Policy = policy
 		}
 	}
-	if p.Policy == nil && p.InDoubt {
+	if p.Policy == nil && p.IsStale {
 		p.Absent = p.unreported(policies, "such policy")
 		return content{template: "agentchecks", title: p.Heading, data: p, still: true}, nil
 	}

@@ -56,7 +56,7 @@ type dataReport struct {
 	Items []result.Object `json:"items"`
 
 	AsOf    time.Time `json:"as_of,omitzero"`
-	InDoubt bool      `json:"in_doubt,omitempty"`
+	IsStale bool      `json:"in_doubt,omitempty"`
 }
 
 // Run prints a page of the agent's data.
@@ -78,8 +78,8 @@ func (c *agentDataCmd) Run(e *command.Env) error {
 		return err
 	}
 	err = c.print(e, key, query, rows)
-	if rows.InDoubt {
-		return errors.Join(err, agentadmin.ErrInDoubt)
+	if rows.IsStale {
+		return errors.Join(err, agentadmin.ErrStale)
 	}
 	noteUnknownAge(e, key.ID, rows.AsOf)
 	return err
@@ -104,9 +104,9 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 			Total:   total,
 			Items:   command.OrEmpty(items),
 			AsOf:    rows.AsOf,
-			InDoubt: rows.InDoubt,
+			IsStale: rows.IsStale,
 		})
-	case total == 0 && rows.InDoubt:
+	case total == 0 && rows.IsStale:
 		return nil
 	case total == 0 && c.Search+c.Query+c.Policy == "":
 		line := fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)

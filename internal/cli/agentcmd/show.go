@@ -43,7 +43,7 @@ func (c *agentShowCmd) Run(e *command.Env) error {
 		return err
 	}
 	unread := admin.AddReports(e.Ctx, d)
-	if unread == nil && len(d.InDoubt) == 0 && !d.LastKeepalive.IsZero() {
+	if unread == nil && len(d.Stale) == 0 && !d.LastKeepalive.IsZero() {
 		noteUnknownAge(e, key.ID, d.AsOf)
 	}
 	if c.JSON {
@@ -65,9 +65,9 @@ func detailsText(d *agentadmin.Details, width int) string {
 		switch {
 		case n == nil:
 			return "unknown"
-		case slices.Contains(d.InDoubt, name) && *n == 0:
+		case slices.Contains(d.Stale, name) && *n == 0:
 			return "unknown: not synchronised yet"
-		case slices.Contains(d.InDoubt, name):
+		case slices.Contains(d.Stale, name):
 			return strconv.Itoa(*n) + ", but not synchronised yet"
 		case *n == 0:
 			return "none reported"

@@ -101,7 +101,7 @@ func (c *copies) merge(topic hostfacts.Topics, node string, ids []agent.ID, hold
 }
 
 func isTemporary(gap hostfacts.Gap) bool {
-	return gap == hostfacts.Unread || gap == hostfacts.Unreadable || gap == hostfacts.InDoubt || gap == hostfacts.NodeAbsent
+	return gap == hostfacts.Unread || gap == hostfacts.Unreadable || gap == hostfacts.Stale || gap == hostfacts.NodeAbsent
 }
 
 // prune drops the copies of removed agents, and the copies that nobody has asked for in days.

@@ -98,8 +98,8 @@ func TestMaster_FollowsTheWorker(t *testing.T) {
 		if c.expect("w", before, hostfacts.NoGap) != first {
 			t.Error("unchanged facts were copied again")
 		}
-		c.entry.Store(&hostfacts.Entry{Gap: hostfacts.InDoubt})
-		c.expect("w", before, hostfacts.InDoubt)
+		c.entry.Store(&hostfacts.Entry{Gap: hostfacts.Stale})
+		c.expect("w", before, hostfacts.Stale)
 		c.entry.Store(nil)
 		began := time.Now()
 		c.expect("w", before, hostfacts.NodeAbsent)
@@ -184,7 +184,7 @@ func TestDecodeReply_Refuses(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	h := hostWith(1, 2, "")
-	f.Add(encodeReply([]hostfacts.Entry{{Host: h}, {Host: h}, {Host: h, Gap: hostfacts.InDoubt}}, []uint64{0, 1, 0}))
+	f.Add(encodeReply([]hostfacts.Entry{{Host: h}, {Host: h}, {Host: h, Gap: hostfacts.Stale}}, []uint64{0, 1, 0}))
 	f.Add(request{hostfacts.Ports, time.Second, firstIDs(2), []uint64{0, 7}}.encode())
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		if q, err := decodeRequest(payload); err == nil && (len(q.ids) > pageAgents || q.patience > hostfacts.Patience) {

@@ -146,7 +146,7 @@ const (
 	InvalidSilence Code = 2153
 	UnknownSilence Code = 2154
 
-	DataInDoubt     Code = 2090 // an agent's data may be incomplete or outdated; Wazuh doesn't have this code
+	DataStale       Code = 2090 // an agent's data may be incomplete or outdated; Wazuh doesn't have this code
 	DataUnreachable Code = 2091 // an agent's node hasn't answered; Wazuh doesn't have this code
 	CatchingUp      Code = 2092 // a starting worker may lack agents or their groups; Wazuh doesn't have this code
 	UnknownSource   Code = 2093 // no source of logs has this id or name; Wazuh doesn't have this code

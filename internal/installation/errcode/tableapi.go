@@ -134,7 +134,7 @@ var apiCodes = map[Code]definition{
 	LogtestRefused: {ClassBadRequest, "Error trying to get logtest response", ""},
 	LogtestToken:   {ClassBadRequest, "Error trying to read logtest session token", "Give the token of a logtest session."},
 
-	DataInDoubt: {
+	DataStale: {
 		ClassBadRequest, "The answer may be incomplete or outdated",
 		"The node fetches it from the agent's previous node, or from the agent once that is connected. To get all of it at once, restart the agent.",
 	},

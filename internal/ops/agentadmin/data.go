@@ -104,11 +104,11 @@ type Rows struct {
 	Items   []result.Object
 	Total   int       // the number of matches without the limit
 	AsOf    time.Time // when the data was current; zero if the node doesn't say
-	InDoubt bool      // the data may be incomplete or outdated
+	IsStale bool      // the data may be incomplete or outdated
 }
 
-// ErrInDoubt is the error of a command that has shown data in doubt.
-var ErrInDoubt = errors.New("the agent's data may be incomplete or outdated, " +
+// ErrStale is the error of a command that has shown stale data.
+var ErrStale = errors.New("the agent's data may be incomplete or outdated, " +
 	"because it isn't synchronised yet after a move or a loss; " +
 	"that needs a connected agent. 'testudo status' shows whether a node with newer data is absent")
 
@@ -126,8 +126,8 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 		if hasNoDatabase(err) {
 			return Rows{}, nil
 		}
-		if isInDoubt(outcome.Failed[id]) {
-			rows.InDoubt = true
+		if isStale(outcome.Failed[id]) {
+			rows.IsStale = true
 			err = nil
 		}
 		page, err := ctl.Items[result.Object](outcome, err)
@@ -140,9 +140,9 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 	}
 }
 
-func isInDoubt(err error) bool {
+func isStale(err error) bool {
 	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && refusal.Code == int(errcode.DataInDoubt) || errcode.Has(err, errcode.DataInDoubt)
+	return ok && refusal.Code == int(errcode.DataStale) || errcode.Has(err, errcode.DataStale)
 }
 
 // hasNoDatabase reports whether err only says that an agent has never reported anything.

@@ -34,7 +34,7 @@ type Details struct {
 	Files         *int            `json:"files"`
 	Policies      []PolicySummary `json:"policies"`
 	AsOf          time.Time       `json:"as_of,omitzero"`     // when the oldest of those four was current
-	InDoubt       []string        `json:"in_doubt,omitempty"` // which of them may be incomplete or outdated
+	Stale         []string        `json:"in_doubt,omitempty"` // which of them may be incomplete or outdated
 }
 
 // System is an agent's operating system.
@@ -105,8 +105,8 @@ func (a *Admin) Details(ctx context.Context, id string) (*Details, error) {
 
 // addAge records how old and how reliable one part of the details is.
 func (d *Details) addAge(name string, rows Rows) {
-	if rows.InDoubt {
-		d.InDoubt = append(d.InDoubt, name)
+	if rows.IsStale {
+		d.Stale = append(d.Stale, name)
 	}
 	if d.AsOf.IsZero() || !rows.AsOf.IsZero() && rows.AsOf.Before(d.AsOf) {
 		d.AsOf = rows.AsOf

@@ -41,7 +41,7 @@ func (l *lossTest) waitAnswers(at *node, results string) {
 			return ""
 		}))
 	}
-	l.t.Logf("%s answers without doubt after %v", at, time.Since(began))
+	l.t.Logf("%s answers with current data after %v", at, time.Since(began))
 	for _, m := range mirrors() {
 		if why := l.agent.differsAt(at, m); why != "" {
 			l.t.Error(why)

@@ -105,7 +105,7 @@ func (p *partState) restart(asked question) {
 	*p = partState{asked: asked, passes: p.passes}
 }
 
-// note records a message of the synchronisation. part is 0 if it isn't in doubt.
+// note records a message of the synchronisation. part is 0 if it isn't stale.
 func (s *syncState) note(part agenttable.Parts, action, args string) {
 	s.activeAt = time.Now()
 	s.hasReplied = true
@@ -160,7 +160,7 @@ func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts
 	k.mu.Lock()
 	for i := range r.syncs {
 		for part, p := range r.syncs[i].parts {
-			if part&parts&r.record.Doubt != 0 && p.isCovered && p.isChanged {
+			if part&parts&r.record.Stale != 0 && p.isCovered && p.isChanged {
 				due[part] = p.ranges
 				p.isChanged = false
 			}
@@ -172,7 +172,7 @@ func (k *Keeper) verify(ctx context.Context, r *recovery, parts agenttable.Parts
 	}
 
 	var matching agenttable.Parts
-	_ = k.read(ctx, r.id, func(c *sqlitedb.Conn, _ agenttable.Version) error { // after an error, the doubt stays
+	_ = k.read(ctx, r.id, func(c *sqlitedb.Conn, _ agenttable.Version) error { // after an error, the parts stay stale
 		for part, ranges := range due {
 			if ok, err := part.Matches(c, ranges); ok && err == nil {
 				matching |= part
@@ -254,12 +254,12 @@ func (k *Keeper) attend(ctx context.Context, r *recovery) bool {
 	var next steps
 	k.mu.Lock()
 	for i, m := range modules {
-		r.syncs[i].plan(m, r.record.Doubt&quiet&m.parts, &next)
+		r.syncs[i].plan(m, r.record.Stale&quiet&m.parts, &next)
 	}
 	k.queueSurveyLocked(r)
 	r.record.Unmatched |= next.unmatched
 	if time.Since(r.began) > unusedTime && !r.hasLapsed {
-		next.empty = r.record.Doubt
+		next.empty = r.record.Stale
 		r.hasLapsed = true
 		r.nextAt = time.Time{}
 	}
@@ -290,7 +290,7 @@ func (k *Keeper) review(r *recovery, line Line) (quiet agenttable.Parts, isOpen 
 	}
 
 	r.record.update(line)
-	isDone := r.record.Doubt == 0 && !r.awaitsDump()
+	isDone := r.record.Stale == 0 && !r.awaitsDump()
 	isGone := !line.Connected && (r.record.hasLeft() || time.Since(line.Heard) > unusedTime)
 	if isDone || isGone {
 		k.endLocked(r.id)
@@ -314,23 +314,23 @@ type steps struct {
 }
 
 // patience returns the silence after which the next round is due.
-func (s *syncState) patience(doubt agenttable.Parts) time.Duration {
+func (s *syncState) patience(stale agenttable.Parts) time.Duration {
 	for part, p := range s.parts {
-		if part&doubt != 0 && p.isCovered {
+		if part&stale != 0 && p.isCovered {
 			return max(time.Second<<s.rounds, stallTime)
 		}
 	}
 	return time.Second << s.rounds
 }
 
-// plan adds a round for the parts in doubt, if one is due.
-func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
-	if doubt == 0 || time.Since(s.activeAt) < s.patience(doubt) {
+// plan adds a round for the stale parts, if one is due.
+func (s *syncState) plan(m module, stale agenttable.Parts, next *steps) {
+	if stale == 0 || time.Since(s.activeAt) < s.patience(stale) {
 		return
 	}
 
 	var open agenttable.Parts
-	for part := range doubt.Each() {
+	for part := range stale.Each() {
 		if !s.hasReplied || !s.part(part).conclude(part, next) {
 			open |= part
 		}
@@ -347,8 +347,8 @@ func (s *syncState) plan(m module, doubt agenttable.Parts, next *steps) {
 	}
 	for _, parts := range [...]agenttable.Parts{open &^ m.leads, m.leads} {
 		for part := range parts.Each() {
-			isInDoubt := doubt&part != 0
-			next.questions = append(next.questions, s.part(part).ask(part, isInDoubt))
+			isStale := stale&part != 0
+			next.questions = append(next.questions, s.part(part).ask(part, isStale))
 		}
 	}
 	s.rounds++
@@ -376,8 +376,8 @@ func (p *partState) conclude(part agenttable.Parts, next *steps) bool {
 }
 
 // ask returns the next question. An agent that sends no checksums has at most one row.
-func (p *partState) ask(part agenttable.Parts, isInDoubt bool) string {
-	if part&singleRow != 0 || isInDoubt && p.asked == askedChecksums {
+func (p *partState) ask(part agenttable.Parts, isStale bool) string {
+	if part&singleRow != 0 || isStale && p.asked == askedChecksums {
 		p.restart(askedRows)
 		return part.AskRows()
 	}

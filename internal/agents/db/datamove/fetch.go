@@ -153,12 +153,12 @@ func (k *Keeper) download(ctx context.Context, o offer, parts agenttable.Parts) 
 	return whole, nil
 }
 
-// install replaces parts of this node's copy. A part that is both empty and in doubt replaces nothing.
+// install replaces parts of this node's copy. A part that is both empty and stale replaces nothing.
 func (k *Keeper) install(ctx context.Context, r *recovery, o offer, parts agenttable.Parts, whole page) error {
 	k.importLock(r.id).Lock()
 	defer k.importLock(r.id).Unlock()
 
-	current := agenttable.AllParts &^ (o.Record.Doubt | whole.Lacks)
+	current := agenttable.AllParts &^ (o.Record.Stale | whole.Lacks)
 	useful := current | agenttable.FilledBy(whole.Rows)
 	if !whole.Memory.IsZero() || current != 0 {
 		useful |= memory
@@ -187,7 +187,7 @@ func (k *Keeper) install(ctx context.Context, r *recovery, o offer, parts agentt
 	r.taken[parts] = o.Record.Heard
 	r.tried = append(r.tried, o.node)
 
-	undated := parts & o.Record.Doubt
+	undated := parts & o.Record.Stale
 	for _, a := range o.Record.Ages {
 		r.record.setAsOf(a.Parts&undated, a.AsOf)
 		undated &^= a.Parts

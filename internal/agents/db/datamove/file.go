@@ -43,11 +43,11 @@ var file = statefile.File[saved]{Name: layout.AgentStays, Mode: 0o640, Version: 
 type journal struct {
 	rewritten time.Time         // zero if the file may end with a partial line
 	appended  int               // bytes since then
-	ongoing   map[agent.ID]bool // the agents that are saved as in doubt because they were connected
+	ongoing   map[agent.ID]bool // the agents that are saved as stale because they were connected
 	policies  []string
 }
 
-// Open loads the stays. Without a readable file, each agent's data is in doubt from its next
+// Open loads the stays. Without a readable file, each agent's data is stale from its next
 // connection. The caller must call Close after the listener has stopped.
 func Open(c Config) *Keeper {
 	c.Log = logging.OrDiscard(c.Log)
@@ -164,7 +164,7 @@ func (k *Keeper) save(isFinal bool) {
 func (l Line) isOngoing() bool { return l.Connected || time.Since(l.Heard) < savePause }
 
 // recordToSave returns the agent's record, or nil if the agent has been removed. A record that isn't final
-// is read only after a crash or a restore. Reports may be lost then, so an ongoing stay is saved as in doubt.
+// is read only after a crash or a restore. Reports may be lost then, so an ongoing stay is saved as stale.
 func (k *Keeper) recordToSave(id agent.ID, isFinal bool) *record {
 	if !k.c.Registered(id) {
 		k.Forget(id)
@@ -175,7 +175,7 @@ func (k *Keeper) recordToSave(id agent.ID, isFinal bool) *record {
 		return nil
 	}
 	if !isFinal && line.isOngoing() {
-		r.doubt(agenttable.AllParts)
+		r.markStale(agenttable.AllParts)
 		k.journal.ongoing[id] = true
 	}
 	return &r

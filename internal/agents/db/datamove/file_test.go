@@ -41,7 +41,7 @@ func TestSave_AppendsOnlyChanges(t *testing.T) {
 		w.a.stop()
 		check.Must(w.t, os.WriteFile(path, append(after, `{"vers`...), 0o600)) // as after a crash
 		w.a.start()
-		w.a.expectDoubt(agenttable.AllParts, false)
+		w.a.expectStale(agenttable.AllParts, false)
 		if _, _, found := w.a.current(2); found {
 			t.Error("a removed agent is back")
 		}

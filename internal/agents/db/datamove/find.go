@@ -162,13 +162,13 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 	offers = append(offers, offer{Record: r.earlier})
 	r.sortOffers(offers)
 	newest := &offers[0].Record
-	newest.doubt(newest.missedBefore(r.first, roll.Calm))
+	newest.markStale(newest.missedBefore(r.first, roll.Calm))
 	for i := 1; i < len(offers); i++ {
-		offers[i].Record.doubt(agenttable.AllParts)
+		offers[i].Record.markStale(agenttable.AllParts)
 	}
 
 	own := slices.IndexFunc(offers, func(o offer) bool { return o.node == "" })
-	k.confirmLocked(r, ^offers[own].Record.Doubt)
+	k.confirmLocked(r, ^offers[own].Record.Stale)
 	r.offers = slices.DeleteFunc(offers[:own], func(o offer) bool { return slices.Contains(r.tried, o.node) })
 	if len(r.offers) == 0 {
 		r.release()
@@ -182,7 +182,7 @@ func (k *Keeper) chooseLocked(r *recovery, offers []offer, roll Roll) {
 }
 
 // missedBefore returns the parts of the newest copy that may lack reports from before the message first.
-// Any gap may be a lost report. The doubt about scanOnly parts would last for hours, so it arises only if
+// Any gap may be a lost report. The scanOnly parts would be stale for hours, so they are marked only if
 // a whole stay may be missing.
 func (r *record) missedBefore(first uint64, calm time.Duration) agenttable.Parts {
 	switch {

@@ -2,9 +2,9 @@
 // (docs/internals/stays.md).
 //
 // An agent numbers its messages, whichever node they go to. A gap at the start of a connection
-// shows that this node may have missed reports, so all parts of the agent's data are in doubt. The
+// shows that this node may have missed reports, so all parts of the agent's data are stale. The
 // node then takes the data over from the node of the previous stay, and asks the agent for the parts
-// that are still in doubt. Answers name an agent until the doubt has ended.
+// that are still stale. Answers name an agent until its data is current.
 package datamove
 
 import (
@@ -97,7 +97,7 @@ type Config struct {
 	LastKeepalive func(agent.ID) int64
 	// Earlier lists the agents of this node with their LastKeepalive, for a home that has no record of stays yet.
 	Earlier iter.Seq2[agent.ID, int64]
-	// Confirmed is called when parts are no longer in doubt. It must be fast.
+	// Confirmed is called when parts are no longer stale. It must be fast.
 	Confirmed func(agent.ID, agenttable.Parts)
 	// Moved is called when another node turns out to have a later stay of an agent. It must be fast, and may be nil.
 	Moved func(agent.ID)
@@ -132,7 +132,7 @@ type Keeper struct {
 	wasAbsent  bool // Roll.Absent at lastRoll
 }
 
-// recovery tracks the repair of an agent's data that is in doubt. Keeper.mu guards its fields.
+// recovery tracks the repair of an agent's stale data. Keeper.mu guards its fields.
 type recovery struct {
 	id     agent.ID
 	record *record
@@ -165,7 +165,7 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	own.Disabled = 0
 	k.changed[id] = true
 	if follows(first, own.Last) {
-		if own.Doubt != 0 {
+		if own.Stale != 0 {
 			k.recoveryLocked(id).askAgain()
 		}
 		return
@@ -188,7 +188,7 @@ func (k *Keeper) Arrive(id agent.ID, first uint64, isNew bool, before Line) {
 	if !isBehind { // otherwise the reports of the earlier stay would be applied to newer data
 		r.untouched = agenttable.AllParts | memory
 	}
-	own.doubt(agenttable.AllParts)
+	own.markStale(agenttable.AllParts)
 	wakeup.Notify(k.arrived)
 }
 
@@ -222,13 +222,13 @@ func (k *Keeper) endLocked(id agent.ID) {
 	}
 }
 
-// confirmLocked ends the doubt about parts, unless the agent has arrived again since r began.
+// confirmLocked marks parts as current, unless the agent has arrived again since r began.
 func (k *Keeper) confirmLocked(r *recovery, parts agenttable.Parts) {
-	parts &= r.record.Doubt
+	parts &= r.record.Stale
 	if parts == 0 || k.recoveries[r.id] != r {
 		return
 	}
-	r.record.Doubt &^= parts
+	r.record.Stale &^= parts
 	r.record.Disabled &^= parts
 	r.record.setAsOf(parts, 0)
 	r.untouched &^= parts

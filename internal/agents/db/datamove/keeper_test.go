@@ -24,14 +24,14 @@ func TestHandover_FollowsTheAgent(t *testing.T) {
 		w.moveTo(w.b)
 		w.remove("curl")
 		w.expectCurrent()
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 		for i, route := range [][]*node{{w.a}, {w.b, w.c}, {w.a, w.c}, {w.c}} {
 			for _, n := range route { // faster than any handover
 				w.moveTo(n)
 			}
 			w.install(fmt.Sprint("tool", i))
 			w.expectCurrent()
-			w.at.expectDoubt(agenttable.AllParts, false)
+			w.at.expectStale(agenttable.AllParts, false)
 		}
 		w.moveTo(w.b)
 		w.expectCurrent()
@@ -56,7 +56,7 @@ func TestHandover_QuickReturn(t *testing.T) {
 				w.moveTo(n)
 			}
 			w.install("tool-" + w.at.name)
-			w.at.expectDoubt(scanOnly, false)
+			w.at.expectStale(scanOnly, false)
 			w.answerFor(3 * time.Second)
 			w.expectCurrent()
 		}
@@ -70,7 +70,7 @@ func TestStanding_MuteAgent(t *testing.T) {
 	inWorld(t, func(w *world) {
 		expectMute := func(want bool) {
 			t.Helper()
-			if got := w.b.Standing(t.Context(), 1, agenttable.Packages); !got.InDoubt || got.IsMute != want {
+			if got := w.b.Standing(t.Context(), 1, agenttable.Packages); !got.IsStale || got.IsMute != want {
 				t.Errorf("got %+v", got)
 			}
 		}
@@ -95,24 +95,24 @@ func TestHandover_Late(t *testing.T) {
 		w.a.stop()
 		w.moveTo(w.b)
 		w.send("rootcheck save 1 A finding")
-		w.b.expectDoubt(agenttable.Packages, true)
+		w.b.expectStale(agenttable.Packages, true)
 		w.a.start()
 		w.locked(func() { w.a.isBehind = true })
 		w.pass(time.Minute)
-		w.b.expectDoubt(agenttable.Packages, true)
+		w.b.expectStale(agenttable.Packages, true)
 		w.locked(func() { w.a.isBehind = false })
 		w.pass(time.Minute)
 		w.expectCurrent()
 		if w.send("rootcheck save 2 A finding") != "1" {
 			t.Error("the copy has replaced a later report")
 		}
-		if got := w.a.Standing(t.Context(), 1, agenttable.Packages); !got.InDoubt || got.AsOf.UnixMilli() != left.UnixMilli() {
+		if got := w.a.Standing(t.Context(), 1, agenttable.Packages); !got.IsStale || got.AsOf.UnixMilli() != left.UnixMilli() {
 			t.Errorf("the earlier node says %+v", got)
 		}
-		w.b.expectDoubt(agenttable.Findings, true)
+		w.b.expectStale(agenttable.Findings, true)
 		w.send("rootcheck save 3 Starting rootcheck scan.")
 		w.send("rootcheck save 3 Ending rootcheck scan.")
-		w.b.expectDoubt(agenttable.AllParts, false)
+		w.b.expectStale(agenttable.AllParts, false)
 	})
 }
 
@@ -164,21 +164,21 @@ func TestAsk_StayIsLost(t *testing.T) {
 			w.a.stop()
 			w.moveTo(w.b)
 			w.remove("a-first")
-			w.b.expectDoubt(agenttable.Packages, true)
+			w.b.expectStale(agenttable.Packages, true)
 			w.answerFor(4 * time.Second)
 			w.expectCurrent()
 			w.remove("z-last")
 			w.b.stop()
 			w.b.rebuild()
-			w.b.expectDoubt(agenttable.Packages, true)
+			w.b.expectStale(agenttable.Packages, true)
 			w.a.start()
 			w.moveTo(w.a)
-			w.a.expectDoubt(agenttable.Packages, true)
+			w.a.expectStale(agenttable.Packages, true)
 			w.rows = 0
 			w.answerFor(30 * time.Second)
 			w.expectCurrent()
-			w.a.expectDoubt(agenttable.Inventory, false)
-			w.a.expectDoubt(agenttable.Files, true) // that module hasn't replied
+			w.a.expectStale(agenttable.Inventory, false)
+			w.a.expectStale(agenttable.Files, true) // that module hasn't replied
 			if w.rows > 32 {
 				t.Errorf("two changes have cost %d rows", w.rows)
 			}
@@ -197,8 +197,8 @@ func TestStanding_ReportIsLostWithConnection(t *testing.T) {
 			w.packages = w.packages[1:]
 			w.number += step.lost
 			w.moveTo(step.to)
-			w.at.expectDoubt(agenttable.Packages, true)
-			w.at.expectDoubt(scanOnly, false)
+			w.at.expectStale(agenttable.Packages, true)
+			w.at.expectStale(scanOnly, false)
 			w.answerFor(4 * time.Second)
 			w.expectCurrent()
 		}
@@ -211,7 +211,7 @@ func TestStanding_SynchronisationBreaksOff(t *testing.T) {
 		w.install("bash", "vim")
 		w.packages = names{"bash", "curl", "vim"}
 		w.sendCheck(fakeagent.FirstCheck(w.packages, 7)) // the agent ignores the reply
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 		w.answerFor(stallTime + 2*time.Second)
 		w.expectCurrent()
 	})
@@ -225,7 +225,7 @@ func TestStanding_ChecksumsNeverMatch(t *testing.T) {
 		w.sendCheck(fakeagent.FirstCheck(w.packages, 7))
 		w.answerFor(time.Minute)
 		w.sendCheck(fakeagent.FirstCheck(w.packages, 8))
-		w.a.expectDoubt(agenttable.Packages, false)
+		w.a.expectStale(agenttable.Packages, false)
 	})
 }
 
@@ -236,12 +236,12 @@ func TestStanding_AfterUpgradeWithoutData(t *testing.T) {
 		w.a.rebuild()
 		w.a.stop()
 		w.a.start()
-		w.a.expectDoubt(agenttable.AllParts, false)
+		w.a.expectStale(agenttable.AllParts, false)
 		if _, _, found := w.a.current(1); found {
 			t.Error("an agent without data takes a record")
 		}
 		w.a.heardEarlier = time.Now() // a later stay, which a restore has lost
-		w.a.expectDoubt(agenttable.AllParts, true)
+		w.a.expectStale(agenttable.AllParts, true)
 	})
 }
 
@@ -255,11 +255,11 @@ func TestStanding_AfterUpgrade(t *testing.T) {
 		w.a.heardEarlier = time.Now().AddDate(-1, 0, 0)
 		w.number = 5000
 		w.a.start()
-		w.a.expectDoubt(agenttable.AllParts, false)
+		w.a.expectStale(agenttable.AllParts, false)
 		w.pass(time.Second)
 		w.moveTo(w.a)
-		w.a.expectDoubt(agenttable.Packages, true)
-		w.a.expectDoubt(scanOnly, false)
+		w.a.expectStale(agenttable.Packages, true)
+		w.a.expectStale(scanOnly, false)
 	})
 }
 
@@ -268,7 +268,7 @@ func TestStanding_OfAConnectedAgentWithoutARecord(t *testing.T) {
 		w.moveTo(w.a)
 		w.install("bash")
 		w.a.Forget(1)
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 	})
 }
 
@@ -283,9 +283,9 @@ func TestStanding_AfterRestore(t *testing.T) {
 		w.a.stop()
 		w.a.home = backup
 		w.a.start()
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 		w.moveTo(w.b)
-		w.b.expectDoubt(agenttable.Packages, true)
+		w.b.expectStale(agenttable.Packages, true)
 		w.answerFor(4 * time.Second)
 		w.expectCurrent()
 	})
@@ -297,7 +297,7 @@ func TestStanding_FirstSynchronisation(t *testing.T) {
 		w.moveTo(w.a)
 		c := fakeagent.FirstCheck(w.packages, 7)
 		reply := w.sendCheck(c)
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 		w.react(c, reply)
 		w.expectCurrent()
 	})
@@ -308,21 +308,21 @@ func TestStanding_AgentMayBeAtAbsentNode(t *testing.T) {
 		w.moveTo(w.a)
 		w.install("bash")
 		w.locked(func() { w.a.line.Connected = false })
-		w.a.expectDoubt(agenttable.Packages, false)
+		w.a.expectStale(agenttable.Packages, false)
 		w.b.stop()
 		w.pass(time.Second)
-		w.a.expectDoubt(agenttable.Packages, true)
+		w.a.expectStale(agenttable.Packages, true)
 	})
 }
 
-func TestPolicies_InDoubt(t *testing.T) {
+func TestPolicies_Stale(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.moveTo(w.a)
 		w.send("sca insert_scan_info 1|2|3|base|1|1|0|2|50|hash")
 		w.b.stop()
 		w.number += 10
 		w.moveTo(w.a)
-		w.a.expectDoubt(agenttable.Policies, true)
+		w.a.expectStale(agenttable.Policies, true)
 		var got []string
 		judge := func(isNews, isRepeat bool) {
 			words := map[[2]bool]string{{false, false}: "stored", {true, false}: "news", {false, true}: "repeat"}
@@ -345,7 +345,7 @@ func TestPolicies_InDoubt(t *testing.T) {
 		judge(w.a.Check("001", "base", 3, true))
 		w.a.DumpEnded("001", "base", true)
 		w.a.Compared("001", "base", true)
-		w.a.expectDoubt(agenttable.Policies, false)
+		w.a.expectStale(agenttable.Policies, false)
 		w.pass(2 * time.Second)
 		judge(w.a.Summary("001", "base", false, true))
 		judge(w.a.Check("001", "base", 1, false))

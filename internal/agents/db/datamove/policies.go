@@ -30,7 +30,7 @@ type policyState struct {
 	byID     map[string]*policy
 }
 
-// policy is the state of one policy whose results are in doubt.
+// policy is the state of one policy whose results are stale.
 type policy struct {
 	isSummarised bool // the node has the summary of the agent's last scan
 	isCurrent    bool
@@ -70,7 +70,7 @@ func askDump(id string) string { return "sca-dump:" + id + ":1" }
 // that may not exist.
 func (k *Keeper) policyQuestions(ctx context.Context, r *recovery) (questions []string) {
 	k.mu.Lock()
-	isDue := r.record.Doubt&agenttable.Policies != 0 && !r.policies.isAsked && time.Since(r.began) >= dumpDelay
+	isDue := r.record.Stale&agenttable.Policies != 0 && !r.policies.isAsked && time.Since(r.began) >= dumpDelay
 	k.mu.Unlock()
 	if !isDue {
 		return nil
@@ -126,7 +126,7 @@ func (k *Keeper) withPolicy(agentID, id string, f func(r *recovery, p *policy) (
 
 	k.mu.Lock()
 	p := r.policies.of(id)
-	if p != nil && r.record.Doubt&agenttable.Policies == 0 {
+	if p != nil && r.record.Stale&agenttable.Policies == 0 {
 		p.isCurrent = true
 	}
 	needsDump := p != nil && f(r, p)

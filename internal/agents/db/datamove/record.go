@@ -12,9 +12,9 @@ type record struct {
 	// LeftAt is the value of Heard when another node said that it has the agent now.
 	LeftAt int64 `json:"left_at,omitempty"`
 
-	Doubt agenttable.Parts `json:"doubt,omitempty"`
-	Ages  []age            `json:"ages,omitempty"` // for the parts in doubt; never modified in place
-	// Disabled has the parts in doubt that the agent no longer collects. Answers give only their age.
+	Stale agenttable.Parts `json:"doubt,omitempty"`
+	Ages  []age            `json:"ages,omitempty"` // for the stale parts; never modified in place
+	// Disabled has the stale parts that the agent no longer collects. Answers give only their age.
 	Disabled agenttable.Parts `json:"disabled,omitempty"`
 	// Unmatched has the parts whose checksums still differed after maxPasses synchronisations.
 	Unmatched agenttable.Parts `json:"unmatched,omitempty"`
@@ -31,7 +31,7 @@ type age struct {
 func (r *record) setAsOf(parts agenttable.Parts, asOf int64) {
 	var ages []age
 	for _, a := range r.Ages {
-		a.Parts &= r.Doubt &^ parts
+		a.Parts &= r.Stale &^ parts
 		if a.Parts != 0 {
 			ages = append(ages, a)
 		}
@@ -45,7 +45,7 @@ func (r *record) setAsOf(parts agenttable.Parts, asOf int64) {
 // asOf returns when all the parts were last current, or 0 if one never was.
 func (r *record) asOf(parts agenttable.Parts) int64 {
 	oldest := r.Heard
-	undated := parts & r.Doubt
+	undated := parts & r.Stale
 	for _, a := range r.Ages {
 		if a.Parts&undated != 0 {
 			oldest = min(oldest, a.AsOf)
@@ -65,9 +65,9 @@ func (r *record) update(l Line) {
 	}
 }
 
-func (r *record) doubt(parts agenttable.Parts) {
-	r.setAsOf(parts&^r.Doubt, r.Heard)
-	r.Doubt |= parts
+func (r *record) markStale(parts agenttable.Parts) {
+	r.setAsOf(parts&^r.Stale, r.Heard)
+	r.Stale |= parts
 }
 
 func (r *record) hasLeft() bool { return r.LeftAt != 0 && r.LeftAt == r.Heard }

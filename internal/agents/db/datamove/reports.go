@@ -20,7 +20,7 @@ type Database interface {
 }
 
 // Watched is the database for the decoders of agents' reports. A request waits for the handover of
-// its agent's data, and may end the doubt about a part.
+// its agent's data, and may make a part current.
 type Watched struct {
 	Keeper   *Keeper
 	Database Database
@@ -153,7 +153,7 @@ func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts)
 	r.untouched &^= parts
 }
 
-// noteCheck puts a part in doubt if it has failed an integrity check, and returns the agent's recovery,
+// noteCheck marks a part as stale if it has failed an integrity check, and returns the agent's recovery,
 // or nil. The recovery restarts the synchronisation if that breaks off.
 func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	part, action, _ := splitCommand(command)
@@ -176,8 +176,8 @@ func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	r := k.recoveryLocked(id)
 	r.differing |= part
 	own.Disabled &^= part
-	if own.Doubt&part == 0 {
-		own.Doubt |= part
+	if own.Stale&part == 0 {
+		own.Stale |= part
 		k.changed[id] = true
 		delete(r.syncOf(part).parts, part)
 		r.syncOf(part).rounds = 0
@@ -218,7 +218,7 @@ func (k *Keeper) note(r *recovery, command, answer string) {
 		k.confirmLocked(r, part)
 	}
 	if part&synchronised != 0 {
-		r.syncOf(part).note(part&r.record.Doubt, action, args)
+		r.syncOf(part).note(part&r.record.Stale, action, args)
 	}
 }
 

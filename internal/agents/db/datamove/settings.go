@@ -13,7 +13,7 @@ import (
 
 const (
 	parallelSurveys = 32
-	surveyDelay     = 2 * time.Second // most doubts end sooner
+	surveyDelay     = 2 * time.Second // most parts are current sooner
 	surveyTimeout   = 10 * time.Second
 	// startTime is how long after its connection an agent may take to start its daemons.
 	startTime = 30 * time.Second
@@ -115,7 +115,7 @@ func newSurvey() survey {
 
 // queueSurveyLocked queues the agent for surveyAgents, if that is due. The pauses between attempts double.
 func (k *Keeper) queueSurveyLocked(r *recovery) {
-	if r.survey.open&r.record.Doubt == 0 || time.Now().Before(r.survey.nextAt) {
+	if r.survey.open&r.record.Stale == 0 || time.Now().Before(r.survey.nextAt) {
 		return
 	}
 	select {
@@ -138,12 +138,12 @@ func (k *Keeper) surveyAgents(ctx context.Context) {
 	}
 }
 
-// askDisabled asks the agent which of the parts in doubt it doesn't collect. It records and returns them.
+// askDisabled asks the agent which of the stale parts it doesn't collect. It records and returns them.
 func (k *Keeper) askDisabled(ctx context.Context, r *recovery) (disabled agenttable.Parts) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	k.mu.Lock()
-	open := r.survey.open & r.record.Doubt
+	open := r.survey.open & r.record.Stale
 	connected := r.survey.connected
 	k.mu.Unlock()
 
@@ -166,7 +166,7 @@ func (k *Keeper) askDisabled(ctx context.Context, r *recovery) (disabled agentta
 	if k.recoveries[r.id] != r || !r.survey.connected.Equal(connected) { // the agent may have restarted
 		return 0
 	}
-	disabled &= r.record.Doubt &^ r.differing
+	disabled &= r.record.Stale &^ r.differing
 	r.survey.open = open
 	r.record.Disabled |= disabled
 	return disabled

@@ -22,15 +22,15 @@ func TestStanding_DisabledModules(t *testing.T) {
 		w.number += 10
 		w.moveTo(w.a)
 		w.pass(surveyDelay + time.Second)
-		w.a.expectDoubt(agenttable.Benchmarks, false)
-		if got := w.a.Standing(t.Context(), 1, agenttable.Packages); got.InDoubt || got.AsOf.UnixMilli() != left.UnixMilli() {
+		w.a.expectStale(agenttable.Benchmarks, false)
+		if got := w.a.Standing(t.Context(), 1, agenttable.Packages); got.IsStale || got.AsOf.UnixMilli() != left.UnixMilli() {
 			t.Errorf("the rows of a disabled table have %+v", got)
 		}
-		w.a.expectDoubt(agenttable.Files, true) // the daemon may be starting
+		w.a.expectStale(agenttable.Files, true) // the daemon may be starting
 		w.pass(startTime)
-		w.a.expectDoubt(agenttable.Baselines, false)
-		w.a.expectDoubt(agenttable.Policies, true)
-		w.a.expectDoubt(agenttable.Findings, true)
+		w.a.expectStale(agenttable.Baselines, false)
+		w.a.expectStale(agenttable.Policies, true)
+		w.a.expectStale(agenttable.Findings, true)
 	})
 }
 

@@ -14,9 +14,9 @@ const silentTime = 15 * time.Minute
 
 // Standing says how far this node's copy of an agent's data can be trusted.
 type Standing struct {
-	InDoubt bool      // the data may be incomplete or outdated
+	IsStale bool      // the data may be incomplete or outdated
 	AsOf    time.Time // when it was last known to be current; zero if that is unknown
-	// IsMute means that the doubt may last, because the agent ignores the questions about its inventory.
+	// IsMute means that the data may stay stale, because the agent ignores the questions about its inventory.
 	IsMute bool
 }
 
@@ -32,21 +32,21 @@ func (k *Keeper) Standing(ctx context.Context, id agent.ID, parts agenttable.Par
 	own, line, found := k.current(id)
 	switch {
 	case !found && line.Connected: // the node has taken the agent for removed
-		return Standing{InDoubt: true}
+		return Standing{IsStale: true}
 	case !found:
 		keepalive := k.c.LastKeepalive(id)
 		predatesRecords := keepalive > 0 && keepalive <= k.since
 		hasLostData := !predatesRecords && k.c.WasHere(ctx, id) && !k.c.Databases.Exists(id)
-		return Standing{InDoubt: hasLostData}
-	case own.Doubt&^own.Disabled&parts != 0:
+		return Standing{IsStale: hasLostData}
+	case own.Stale&^own.Disabled&parts != 0:
 		isMute := !own.hasLeft() && k.isMute(id)
-		return Standing{InDoubt: true, AsOf: timeOf(own.asOf(parts)), IsMute: isMute}
+		return Standing{IsStale: true, AsOf: timeOf(own.asOf(parts)), IsMute: isMute}
 	case own.Last == 0: // the stay ended before the node recorded stays
-		return Standing{InDoubt: own.hasLeft()}
+		return Standing{IsStale: own.hasLeft()}
 	}
 	mayHaveLeft := !line.Connected && time.Since(timeOf(own.Heard)) < silentTime
-	isInDoubt := own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx)
-	return Standing{InDoubt: isInDoubt, AsOf: timeOf(own.asOf(parts))}
+	isStale := own.hasLeft() || mayHaveLeft && k.isNodeAbsent(ctx)
+	return Standing{IsStale: isStale, AsOf: timeOf(own.asOf(parts))}
 }
 
 // isMute reports whether a whole round of questions about the inventory has passed without any reply.
@@ -61,10 +61,10 @@ func (k *Keeper) isMute(id agent.ID) bool {
 	return s.rounds > 1 && !s.hasSpoken
 }
 
-// Doubt returns the parts of an agent's data that are in doubt.
-func (k *Keeper) Doubt(id agent.ID) agenttable.Parts {
+// StaleParts returns the parts of an agent's data that are stale.
+func (k *Keeper) StaleParts(id agent.ID) agenttable.Parts {
 	own, _, _ := k.current(id)
-	return own.Doubt
+	return own.Stale
 }
 
 // HasLeft reports whether another node has had the agent since its last message here.

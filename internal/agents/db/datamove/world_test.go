@@ -289,19 +289,19 @@ func (w *world) sendCheck(c fakeagent.Check) string {
 	return w.send("syscollector_packages " + c.Type + " " + string(c.Data()))
 }
 
-func (n *node) expectDoubt(parts agenttable.Parts, want bool) {
+func (n *node) expectStale(parts agenttable.Parts, want bool) {
 	t := n.w.t
 	t.Helper()
 	n.WaitHandover(t.Context(), 1)
-	if got := n.Standing(t.Context(), 1, parts); got.InDoubt != want {
-		t.Fatalf("%s says %+v of %b, and doubts %b", n.name, got, parts, n.Doubt(1))
+	if got := n.Standing(t.Context(), 1, parts); got.IsStale != want {
+		t.Fatalf("%s says %+v of %b, and its stale parts are %b", n.name, got, parts, n.StaleParts(1))
 	}
 }
 
 // expectCurrent checks that the agent's node has exactly its packages, and says so.
 func (w *world) expectCurrent() {
 	w.t.Helper()
-	w.at.expectDoubt(agenttable.Packages, false)
+	w.at.expectStale(agenttable.Packages, false)
 	var got names
 	check.Must(w.t, w.at.c.Databases.Read(w.t.Context(), 1, func(c *sqlitedb.Conn) error {
 		return sqlitedb.Select(c, "SELECT name FROM sys_programs ORDER BY name", func(row *sqlitedb.Stmt) error {

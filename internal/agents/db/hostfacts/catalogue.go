@@ -77,7 +77,7 @@ type slot struct {
 	changes uint64 // counts the changes of the database, from 1
 
 	firstChange, lastChange time.Time // since the slot was last announced
-	isSynchronising         bool      // the agent was in doubt at that announcement
+	isSynchronising         bool      // the agent's data was stale at that announcement
 	announced               condition // as watchers have seen it last
 }
 
@@ -113,7 +113,7 @@ func New(c Config) *Catalogue {
 }
 
 // Get returns an agent's current facts of one topic. It reads the agent's database if they have changed.
-// They are also InDoubt during a burst of changes, such as an upgrade of packages, and after the agent has left.
+// They are also Stale during a burst of changes, such as an upgrade of packages, and after the agent has left.
 // For an agent's first scan, Get returns the facts that Entries showed first, so later changes raise alerts.
 func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	s := &slot{id: id, topic: topic, changes: 1}
@@ -127,7 +127,7 @@ func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	defer c.mu.Unlock()
 	isSettled := isOwn && s.isQuiet(time.Now(), quietTime)
 	if e.Gap == NoGap && !isSettled {
-		e.Gap = InDoubt
+		e.Gap = Stale
 	}
 	e.IsMute = e.IsMute && isSettled
 	if e.Gap != NoGap {
@@ -235,7 +235,7 @@ func (c *Catalogue) entry(ctx context.Context, s *slot) (e Entry) {
 			return e
 		}
 	}
-	e.Gap = InDoubt
+	e.Gap = Stale
 	return e
 }
 
@@ -251,11 +251,11 @@ func (c *Catalogue) withStanding(ctx context.Context, s *slot, r reading) Entry 
 
 	// The Keeper would take an interrupted check for a failed one. It has timeouts of its own.
 	standing := c.c.Standing(context.WithoutCancel(ctx), s.id, parts)
-	if standing.InDoubt {
+	if standing.IsStale {
 		e.IsMute = standing.IsMute && r.gap == NoGap
-		e.Gap = InDoubt
+		e.Gap = Stale
 	}
-	if r.host != nil && r.gap != InDoubt {
+	if r.host != nil && r.gap != Stale {
 		e.AsOf = standing.AsOf
 	}
 	return e

@@ -47,7 +47,7 @@ type world struct {
 	t       testing.TB
 	dir     string
 	store   *inventory.Store
-	doubt   atomic.Uint32 // the parts in doubt
+	stale   atomic.Uint32 // the stale parts
 	hasLeft atomic.Bool
 }
 
@@ -68,7 +68,7 @@ func newWorld(t testing.TB) *world {
 		IsOwn:    func(context.Context, agent.ID) bool { return !w.hasLeft.Load() },
 		Platform: func(context.Context, agent.ID) string { return "rocky" },
 		Standing: func(_ context.Context, _ agent.ID, parts agenttable.Parts) datamove.Standing {
-			return datamove.Standing{InDoubt: w.doubt.Load()&uint32(parts) != 0}
+			return datamove.Standing{IsStale: w.stale.Load()&uint32(parts) != 0}
 		},
 	})
 	return w
@@ -132,12 +132,12 @@ func TestEntries_FactsAndGaps(t *testing.T) {
 		{Software, "debian", NoGap, []string{debian, `syscollector_packages integrity_clear {"id":1}`}},
 		{Software, "windows", NoGap, []string{server}},
 		{Software, "rocky", NotReported, []string{`dbsync osinfo INSERTED {"os_name":"Linux","os_platform":" ","checksum":"c"}`}},
-		{Software, "zip", InDoubt, []string{install("zip")}},
-		{Software, "debian", InDoubt, []string{debian, onlyZip}},
+		{Software, "zip", Stale, []string{install("zip")}},
+		{Software, "debian", Stale, []string{debian, onlyZip}},
 		{Software, "zip", NoGap, []string{onlyZip, install("zip")}},
-		{Software, "debian apt", InDoubt, []string{debian, scanned("1", "apt")}},
+		{Software, "debian apt", Stale, []string{debian, scanned("1", "apt")}},
 		{Software, "debian apt", NoGap, []string{debian, scanned("1", "apt"), "package del 1"}},
-		{Software, "debian apt zip", InDoubt, []string{debian, scanned("1", "apt"), "package del 1", scanned("2", "zip")}},
+		{Software, "debian apt zip", Stale, []string{debian, scanned("1", "apt"), "package del 1", scanned("2", "zip")}},
 		{Ports, "nil", NotReported, []string{debian}},
 		{Ports, "", NoGap, []string{`syscollector_ports integrity_clear {"id":1}`}},
 		{Ports, "tcp/22 udp/53", NoGap, []string{
@@ -148,8 +148,8 @@ func TestEntries_FactsAndGaps(t *testing.T) {
 			socket("udp", "", 54, 53),
 		}},
 		{Checks, "nil", NotReported, []string{debian}},
-		{Checks, "nil", InDoubt, []string{summary}},
-		{Checks, "failed", InDoubt, []string{failed}},
+		{Checks, "nil", Stale, []string{summary}},
+		{Checks, "failed", Stale, []string{failed}},
 		{Checks, "failed", NoGap, []string{summary, failed}},
 	} {
 		id := agent.ID(i + 1)
@@ -192,8 +192,8 @@ func TestEntries_NoticesEveryChange(t *testing.T) {
 		t.Error("a matching check needs a reading")
 	}
 	w.sql("UPDATE sys_programs SET name = 'tar'")
-	w.doubt.Store(uint32(agenttable.Packages))
-	w.expect(1, Software, "debian tar", InDoubt)
+	w.stale.Store(uint32(agenttable.Packages))
+	w.expect(1, Software, "debian tar", Stale)
 	_, err := w.store.Import(t.Context(), 2, agenttable.Packages, nil)
 	check.Must(t, err)
 	w.expect(2, Software, "windows", NoGap)
@@ -233,18 +233,18 @@ func TestWatch(t *testing.T) {
 		for _, command := range []string{install("apt"), debian, install("zip")} {
 			w.post(1, command)
 			time.Sleep(quietTime / 2)
-			if w.Get(t.Context(), 1, Software).Gap != InDoubt {
+			if w.Get(t.Context(), 1, Software).Gap != Stale {
 				t.Error("a part of a burst counts as whole")
 			}
 		}
 		expectCall("debian apt zip", NoGap)
-		w.doubt.Store(uint32(agenttable.Packages))
-		expectCall("debian apt zip", InDoubt)
-		w.doubt.Store(0)
+		w.stale.Store(uint32(agenttable.Packages))
+		expectCall("debian apt zip", Stale)
+		w.stale.Store(0)
 		w.Confirm(1, agenttable.Packages)
 		expectCall("debian apt zip", NoGap)
 		w.hasLeft.Store(true)
-		expectCall("debian apt zip", InDoubt)
+		expectCall("debian apt zip", Stale)
 		w.hasLeft.Store(false)
 		expectCall("debian apt zip", NoGap)
 		check.Must(t, w.store.CloseFile(t.Context(), 1))

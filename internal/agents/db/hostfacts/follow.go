@@ -51,7 +51,7 @@ func (c *Catalogue) Watch(changed func(agent.ID)) (stop func()) {
 	}
 }
 
-// Confirm notes that parts of an agent's data are no longer in doubt.
+// Confirm notes that parts of an agent's data are no longer stale.
 func (c *Catalogue) Confirm(id agent.ID, parts agenttable.Parts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -169,7 +169,7 @@ func (c *Catalogue) update(ctx context.Context, s *slot) {
 	if !isOwn { // the agent's row may lag behind its arrival
 		s.announced = condition{gap: Elsewhere}
 	}
-	s.isSynchronising = e.Gap == InDoubt && e.Host != nil && !e.IsMute
+	s.isSynchronising = e.Gap == Stale && e.Host != nil && !e.IsMute
 	c.mu.Unlock()
 
 	if s.id != agent.Manager || e.Host != nil {

@@ -92,7 +92,7 @@ const (
 	NotReported        // the agent hasn't sent these facts
 	Unread             // its node is still reading them; this ends by itself
 	Unreadable         // its database can't be read
-	InDoubt            // it is synchronising them, as after a move
+	Stale              // it is synchronising them, as after a move
 	NodeAbsent         // its node doesn't answer
 	NodeUnable         // its node runs Wazuh or an earlier Testudo
 	Oversized          // its facts exceed a limit, so some are left out
@@ -104,7 +104,7 @@ var reasons = [...]string{
 	NotReported:    "it hasn't reported this inventory",
 	Unread:         "its node is still reading its inventory",
 	Unreadable:     "its node can't read its database",
-	InDoubt:        "its inventory isn't synchronised yet",
+	Stale:          "its inventory isn't synchronised yet",
 	NodeAbsent:     "its node doesn't answer",
 	NodeUnable:     "its node runs Wazuh's database or an earlier Testudo",
 	Oversized:      "its inventory exceeds a size limit",
@@ -124,6 +124,6 @@ type Entry struct {
 	Host *Host // nil if nothing is known; with a gap, the last known facts
 	Gap  Gap
 	AsOf time.Time // when the facts were last known to be current; zero if that is unknown
-	// IsMute means that the facts are InDoubt only because the agent doesn't confirm them. Nodes don't exchange it.
+	// IsMute means that the facts are Stale only because the agent doesn't confirm them. Nodes don't exchange it.
 	IsMute bool
 }

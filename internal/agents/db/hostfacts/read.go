@@ -136,11 +136,11 @@ func (r *reader) software() Gap {
 
 	switch {
 	case r.isSynchronising("sys_osinfo"):
-		return InDoubt
+		return Stale
 	case r.host.needsOnlySystem():
 		return NoGap
 	case r.has("sys_programs WHERE scan_id > 0") && !r.wasChecked("packages"): // an old agent's first scan
-		return InDoubt
+		return Stale
 	}
 	return r.tableGap("sys_programs", "packages")
 }
@@ -177,7 +177,7 @@ func (r *reader) checks() Gap {
 	lacksResults := r.has("sca_scan_info AS scan WHERE total_checks > (SELECT count(*) FROM sca_check WHERE policy_id = scan.policy_id)")
 	switch {
 	case lacksSummary, lacksResults:
-		return InDoubt
+		return Stale
 	case rows == 0 && !r.has("sca_scan_info"):
 		return NotReported
 	}
@@ -189,13 +189,13 @@ func (r *reader) tableGap(table, component string) Gap {
 	hasTwoScans := r.has(table + " WHERE scan_id > (SELECT min(scan_id) FROM " + table + ")")
 	switch {
 	case hasTwoScans, r.isSynchronising(table):
-		return InDoubt
+		return Stale
 	case r.wasChecked(component):
 		return NoGap
 	case !r.has(table):
 		return NotReported
 	case !r.has("sys_osinfo"): // the database has only the changes since it was lost
-		return InDoubt
+		return Stale
 	}
 	return NoGap
 }

@@ -24,9 +24,9 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		return
 	}
 	began := time.Now()
-	var doubt agenttable.Parts
-	if m.Doubt != nil {
-		doubt = m.Doubt(e.id)
+	var stale agenttable.Parts
+	if m.StaleParts != nil {
+		stale = m.StaleParts(e.id)
 	}
 	tables, err := m.tablesOf(ctx, e)
 	if err == nil {
@@ -39,7 +39,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		if e.pending&ready&bit == 0 || m.failureOf(t, nil) != nil {
 			continue
 		}
-		isInDoubt := !e.removed && doubt&agenttable.PartOfTable(t.table) != 0
+		isStale := !e.removed && stale&agenttable.PartOfTable(t.table) != 0
 		s := snapshot{digest: 1}
 		busy := false
 		if !e.removed {
@@ -49,7 +49,7 @@ func (m *Mirror) compareAgent(ctx context.Context, now time.Time, e *entry, read
 		}
 		if !busy && s.digest != e.digests[i] {
 			var failure error
-			if busy, failure = m.compareTable(ctx, e, i, s, isInDoubt); failure != nil {
+			if busy, failure = m.compareTable(ctx, e, i, s, isStale); failure != nil {
 				_ = m.failureOf(t, failure)
 				continue
 			}
@@ -125,8 +125,8 @@ func (m *Mirror) readTable(ctx context.Context, e *entry, t *target, mayBeBusy b
 
 // compareTable makes the agent's documents in an index equal to s. If another node has
 // written them, this node's table may be older. It is then held until the agent has
-// synchronised it. A table in doubt replaces no documents at all.
-func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, isInDoubt bool) (held bool, err error) {
+// synchronised it. A stale table replaces no documents at all.
+func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, isStale bool) (held bool, err error) {
 	t := &m.targets[i]
 	bit := kindSet(1) << i
 	e.digests[i] = 0
@@ -153,9 +153,9 @@ func (m *Mirror) compareTable(ctx context.Context, e *entry, i int, s snapshot, 
 		if !ok && (s.keeps == nil || !s.keeps(source)) {
 			stale = append(stale, document{id: id})
 		}
-		held = held || isInDoubt || !mayReplace && m.isForeign(source)
+		held = held || isStale || !mayReplace && m.isForeign(source)
 	})
-	if held && isInDoubt {
+	if held && isStale {
 		e.synced &^= bit // wait for MarkConfirmed, and not for the agent's silence
 	}
 	if err != nil || held {

@@ -32,8 +32,8 @@ type Scanner interface {
 // Findings is the result of one agent's scan.
 type Findings struct {
 	// Digest changes with the result. It is 0 if the result is unknown; the agent's documents then stay.
-	Digest    uint64
-	IsInDoubt bool // the result is unknown until the agent has synchronised its packages
+	Digest  uint64
+	IsStale bool // the result is unknown until the agent has synchronised its packages
 
 	// Rows yields each document's key, and its values by the paths of their fields. It may reuse the map.
 	Rows iter.Seq2[string, map[string]string]
@@ -133,7 +133,7 @@ func (m *Mirror) writeFindings(ctx context.Context, now time.Time, e *entry) err
 	if !e.removed {
 		found := m.Scanner.Findings(ctx, e.id)
 		e.held &^= findingsBit
-		if found.IsInDoubt {
+		if found.IsStale {
 			e.held |= findingsBit
 		}
 		if found.Digest == 0 || found.Digest == e.digests[findingsAt] {

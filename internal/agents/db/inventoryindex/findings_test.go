@@ -78,7 +78,7 @@ func TestFindings_OnlyDifferencesAreWritten(t *testing.T) {
 
 	w := newScanningNode(t, mock, s, "w", m) // the agent moves
 	step(w, 0, 0)
-	s.found = Findings{IsInDoubt: true}
+	s.found = Findings{IsStale: true}
 	step(w, 0, 0)
 	s.found = Findings{Digest: 1, IsInstalled: func(name, _ string) bool { return name == "a" }}
 	step(m, 0, 0)

@@ -48,8 +48,8 @@ type Config struct {
 	AskMaster func(ctx context.Context, request string) (reply []byte, err error)
 	// HighestRemoved returns at least the highest id that this node has ever purged.
 	HighestRemoved func() int
-	// Doubt returns the parts of an agent's data that may be incomplete or outdated. It may be nil.
-	Doubt func(agent.ID) agenttable.Parts
+	// StaleParts returns the parts of an agent's data that may be incomplete or outdated. It may be nil.
+	StaleParts func(agent.ID) agenttable.Parts
 
 	SkipsTables bool // leave the indices of the inventory alone
 
@@ -122,7 +122,7 @@ func (m *Mirror) Mark(id agent.ID, c agenttable.Change) {
 	m.mark(id, set, c.Sync)
 }
 
-// MarkConfirmed notes that parts are no longer in doubt, so they may replace another node's documents.
+// MarkConfirmed notes that parts are no longer stale, so they may replace another node's documents.
 func (m *Mirror) MarkConfirmed(id agent.ID, parts agenttable.Parts) {
 	var set kindSet
 	for i := range kinds {

@@ -320,15 +320,15 @@ func TestChoose_BoundsARoundAndPrefersChanges(t *testing.T) {
 	}
 }
 
-func TestOpenSearch_TableInDoubtReplacesNothing(t *testing.T) {
+func TestOpenSearch_StaleTableReplacesNothing(t *testing.T) {
 	n := newMaster(t, 1)
 	n.send(1, hotfix("INSERTED", "A"), hotfix("INSERTED", "B"))
 	n.expect(0, "001_A 001_B")
-	n.Doubt = func(agent.ID) agenttable.Parts { return agenttable.AllParts }
+	n.StaleParts = func(agent.ID) agenttable.Parts { return agenttable.AllParts }
 	n.send(1, checkOf("B", "C"))
 	n.expect(time.Second, "001_A 001_B")
 	n.expect(time.Hour, "001_A 001_B")
-	n.Doubt = nil
+	n.StaleParts = nil
 	n.MarkConfirmed(1, agenttable.Inventory)
 	n.after(time.Minute)
 	n.expect(quietTime, "001_B")

@@ -110,7 +110,7 @@ func wantTexts(t *testing.T, text string, wanted ...string) {
 func TestCoverage_NamesEveryLimit(t *testing.T) {
 	w := newShop(t)
 	w.add("", nil, hostfacts.Unread)
-	w.entries[1].Gap = hostfacts.InDoubt
+	w.entries[1].Gap = hostfacts.Stale
 	w.records[2].IsActive = false
 	w.records[2].KeepAlive = time.Now().Add(-2 * day)
 	advisory := feedtest.Advisory{Package: "openssl", CVE: "CVE-2024-0001", Fixed: "4", Modified: time.Now().Add(-3*day - time.Hour)}
@@ -124,7 +124,7 @@ func TestCoverage_NamesEveryLimit(t *testing.T) {
 	wantTexts(t, file.String(), c.Sentences()...)
 	wantTexts(t, file.String(),
 		"1 agent not scanned (004 host4)", "(005 host5): "+hostfacts.NodeAbsent.String()+" (w1).", "ask again",
-		"in part (001 host1): "+hostfacts.InDoubt.String(), "(002 host2): it has been disconnected", "kernel isn't scanned",
+		"in part (001 host1): "+hostfacts.Stale.String(), "(002 host2): it has been disconnected", "kernel isn't scanned",
 		"exploited CVEs is missing", "may be a fragment", "acceptances is broken", "(3 days old)", "ends after 2 rows")
 	wantTexts(t, fmt.Sprint(ask(w, CVEs, Query{CVE: "CVE-2024-9999"}).Notes), "may not know")
 

@@ -116,7 +116,7 @@ func (a *API) openWazuhsFindings(ctx context.Context, id agent.ID) (query.SQLQue
 // addStanding adds the age of the feed and of the inventory to r, and the parts that the scan lacks.
 func (a *API) addStanding(r *result.Affected, id agent.ID, entry hostfacts.Entry, report *finding.Report) error {
 	if entry.Gap != hostfacts.NoGap {
-		r.Fail(errcode.New(errcode.DataInDoubt, entry.Gap.String()), errcode.TextID(id.String()))
+		r.Fail(errcode.New(errcode.DataStale, entry.Gap.String()), errcode.TextID(id.String()))
 	}
 	asOf := map[string]string{}
 	if !entry.AsOf.IsZero() {

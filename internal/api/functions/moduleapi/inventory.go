@@ -186,7 +186,7 @@ func (a *API) addAgents(ctx context.Context, r *result.Affected, s *agentapi.Sel
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, errNoDatabase) && !s.Named: // skip an agent that has reported nothing, unless the user named it
-		case errors.Is(err, errNoDatabase) && a.isInDoubt(ctx, id, agenttable.PartOfTable(l.view.from)): // reader names it
+		case errors.Is(err, errNoDatabase) && a.isStale(ctx, id, agenttable.PartOfTable(l.view.from)): // reader names it
 		case errcode.Has(err, errcode.UnknownAgent), errors.Is(err, errNoTable):
 			r.Fail(errcode.From(err), errcode.TextID(id.String()))
 		case err != nil:

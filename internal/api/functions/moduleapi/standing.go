@@ -16,7 +16,7 @@ import (
 )
 
 // This file adds to an answer how old its data is, and which agents it may lack
-// (docs/internals/module-functions.md#age-and-doubt).
+// (docs/internals/module-functions.md#age-and-stale-data).
 
 // Stays knows how current this node's data of an agent is. datamove.Keeper implements it.
 type Stays interface {
@@ -27,11 +27,11 @@ type Stays interface {
 // handoverWait limits how long one request waits for the data of agents that have just arrived.
 const handoverWait = 2 * time.Second
 
-const someInDoubt = "The returned information may be incomplete or outdated"
+const someStale = "The returned information may be incomplete or outdated"
 
 // The reasons travel with the errors, because Wazuh and older nodes don't know their codes.
 const (
-	whyInDoubt     = "the agent's data isn't synchronised yet after a move or a loss"
+	whyStale       = "the agent's data isn't synchronised yet after a move or a loss"
 	whyUnreachable = "the node that has the agent's data doesn't answer"
 )
 
@@ -41,18 +41,18 @@ type runner[A any] func(context.Context, *agentapi.Selection, A) (*result.Affect
 // reader is like function, for a function that reads parts of agents' data.
 func reader[A arguments](a *API, module, name string, parts agenttable.Parts, run runner[A]) dapi.Function {
 	f := function(a, module, name, "read", func(ctx context.Context, s *agentapi.Selection, args A) (*result.Affected, error) {
-		inDoubt, asOf := a.standings(ctx, s, args.narrow(parts))
+		stale, asOf := a.standings(ctx, s, args.narrow(parts))
 		r, err := run(ctx, s, args)
-		if len(inDoubt) > 0 && len(s.IDs) == 1 && errors.Is(err, errNoDatabase) {
+		if len(stale) > 0 && len(s.IDs) == 1 && errors.Is(err, errNoDatabase) {
 			r = &result.Affected{NoneMsg: "No information was returned"}
 			err = nil
 		}
 		if err != nil {
 			return nil, err
 		}
-		if len(inDoubt) > 0 {
-			r.Fail(errcode.New(errcode.DataInDoubt, whyInDoubt), inDoubt...)
-			r.SomeMsg = cmp.Or(r.SomeMsg, someInDoubt)
+		if len(stale) > 0 {
+			r.Fail(errcode.New(errcode.DataStale, whyStale), stale...)
+			r.SomeMsg = cmp.Or(r.SomeMsg, someStale)
 		}
 		if len(asOf) == 0 {
 			return r, nil
@@ -63,8 +63,8 @@ func reader[A arguments](a *API, module, name string, parts agenttable.Parts, ru
 	return f
 }
 
-// standings returns the selected agents whose data is in doubt, and when each agent's data was current.
-func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (inDoubt []errcode.ID, asOf map[string]string) {
+// standings returns the selected agents whose data is stale, and when each agent's data was current.
+func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (stale []errcode.ID, asOf map[string]string) {
 	if a.cfg.Stays == nil {
 		return nil, nil
 	}
@@ -74,18 +74,18 @@ func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agentt
 	for _, id := range s.Enrolled(new(result.Affected)) {
 		a.cfg.Stays.WaitHandover(waiting, id)
 		standing := a.cfg.Stays.Standing(ctx, id, a.collected(ctx, id, parts))
-		if standing.InDoubt {
-			inDoubt = append(inDoubt, errcode.TextID(id.String()))
+		if standing.IsStale {
+			stale = append(stale, errcode.TextID(id.String()))
 		}
 		if !standing.AsOf.IsZero() {
 			asOf[id.String()] = standing.AsOf.UTC().Format(time.RFC3339)
 		}
 	}
-	return inDoubt, asOf
+	return stale, asOf
 }
 
-func (a *API) isInDoubt(ctx context.Context, id agent.ID, parts agenttable.Parts) bool {
-	return a.cfg.Stays != nil && a.cfg.Stays.Standing(ctx, id, parts).InDoubt
+func (a *API) isStale(ctx context.Context, id agent.ID, parts agenttable.Parts) bool {
+	return a.cfg.Stays != nil && a.cfg.Stays.Standing(ctx, id, parts).IsStale
 }
 
 // collected leaves out the registry for an agent that has none.
