@@ -18,7 +18,7 @@ const maxAheadBytes = 16 << 20
 //
 // pause lengthens the delay between repetitions, but not the delay of new alerts. A
 // destination that sets Group or PerHour must also set Splits. Then pause isn't used, and the
-// error counts as Unavailable for doubtTime, and afterwards as Rejected.
+// error counts as Unavailable for suspectTime, and afterwards as Rejected.
 func Ambiguous(err error, pause time.Duration) error { return &ambiguousError{err, pause} }
 
 type ambiguousError struct {

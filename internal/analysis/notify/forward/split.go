@@ -15,8 +15,8 @@ const (
 	refusalPause = time.Second
 )
 
-// doubtTime is how long a group must fail with Ambiguous errors before they count as refusals.
-const doubtTime = 10 * time.Minute
+// suspectTime is how long a group must fail with Ambiguous errors before they count as refusals.
+const suspectTime = 10 * time.Minute
 
 const refusedMessage = "A destination didn't accept an alert; it is not sent again."
 
@@ -43,7 +43,7 @@ func (f *Forwarder) deliverInParts(ctx, sending context.Context, alerts []*Alert
 			if IsRejected(err) {
 				err = fmt.Errorf("even a notice without any log is refused: %w", err)
 			}
-			if split.isInDoubt() {
+			if split.isSuspect() {
 				f.reportAttempt(alerts, err)
 			} else {
 				f.reportSend(0, err)
@@ -75,11 +75,11 @@ func (f *Forwarder) settle(part []*Alert, cause error) {
 // alerts are left (see Destination.Splits). The parts go out in order, so one position
 // records the progress.
 type splitter struct {
-	sizes    []int // a stack of the next parts' sizes, without withheld alerts; if empty, all alerts form one part
-	refusals int
-	noticed  int       // withheld alerts whose notice the destination has accepted
-	cause    error     // why the latest alert was withheld
-	doubted  time.Time // when the current series of Ambiguous errors began, or zero
+	sizes        []int // a stack of the next parts' sizes, without withheld alerts; if empty, all alerts form one part
+	refusals     int
+	noticed      int       // withheld alerts whose notice the destination has accepted
+	cause        error     // why the latest alert was withheld
+	suspectSince time.Time // when the current series of Ambiguous errors began, or zero
 }
 
 // countWithheld returns the number of withheld alerts, which always come first.
@@ -109,17 +109,17 @@ func (s *splitter) accepted(part []*Alert) {
 // isRefusal reports whether to look for the cause of err among the alerts.
 func (s *splitter) isRefusal(err error) bool {
 	if _, isAmbiguous := errors.AsType[*ambiguousError](err); !isAmbiguous {
-		s.doubted = time.Time{}
+		s.suspectSince = time.Time{}
 		return IsRejected(err)
 	}
-	if s.doubted.IsZero() {
-		s.doubted = time.Now()
+	if s.suspectSince.IsZero() {
+		s.suspectSince = time.Now()
 	}
-	return time.Since(s.doubted) >= doubtTime
+	return time.Since(s.suspectSince) >= suspectTime
 }
 
-// isInDoubt reports whether the latest error was Ambiguous, and may yet turn out to be a refusal.
-func (s *splitter) isInDoubt() bool { return !s.doubted.IsZero() }
+// isSuspect reports whether the latest error was Ambiguous, and may yet turn out to be a refusal.
+func (s *splitter) isSuspect() bool { return !s.suspectSince.IsZero() }
 
 // refused halves a part that the destination has refused with err, or withholds its only
 // alert. It reports false if the part was a mere notice: then the alerts aren't at fault.

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// filter is a destination that refuses groups with the alert "bad" or "doubtful". It records
+// filter is a destination that refuses groups with the alert "bad" or "suspect". It records
 // a withheld alert as "notice".
 type filter struct {
 	home     *testHome
@@ -29,7 +29,7 @@ func (f *filter) destination(perHour int) Destination {
 				shown[i] = &Alert{Description: "notice"}
 			case a.Description == "bad":
 				return Rejected(errTest)
-			case a.Description == "doubtful":
+			case a.Description == "suspect":
 				return Ambiguous(errTest, 0)
 			}
 		}
@@ -138,17 +138,17 @@ func TestSplit_AQuotaCostsNoAlert(t *testing.T) {
 	})
 }
 
-func TestSplit_ALastingDoubtCountsAsARefusal(t *testing.T) {
+func TestSplit_ALastingSuspicionCountsAsARefusal(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		s.start((&filter{home: s}).destination(0))
-		s.alert("a", "b", "doubtful", "c")
-		s.expect(doubtTime)
+		s.alert("a", "b", "suspect", "c")
+		s.expect(suspectTime)
 		s.expect(2*maxPause, "a+b", "notice", "c")
 		s.expectStatus(Status{Delivered: 3, Failed: 1, Errors: 15}, "alerts-lost:test")
 	})
 }
 
-func TestSplit_AnOutageInDoubtCostsNoAlert(t *testing.T) {
+func TestSplit_AnAmbiguousOutageCostsNoAlert(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {
 		s.fail(func(string) error { return Ambiguous(errTest, 0) })
 		s.start((&filter{home: s}).destination(0))

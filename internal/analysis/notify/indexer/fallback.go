@@ -120,9 +120,9 @@ func fieldAtFault(refusal *opensearch.Error) string {
 	return unknownField
 }
 
-// maxDoubts is how often a document waits after an unknown error, before the fallbacks are
+// maxUnknownErrors is how often a document waits after an unknown error, before the fallbacks are
 // tried. Otherwise one that breaks the indexer's parser would block all later ones.
-const maxDoubts = 2
+const maxUnknownErrors = 2
 
 // isAboutIndexer reports whether the indexer's state caused the refusal, so that no fallback would help.
 func isAboutIndexer(refusal *opensearch.Error) bool {

@@ -147,15 +147,15 @@ func (e *entry) settle(item opensearch.Item, outcome *forward.Outcome) (isFinish
 		return true, nil
 	case isAboutIndexer(refusal):
 		return false, refusal
-	case !refusal.IsAboutDocument() && e.doubts < maxDoubts:
-		e.doubts++
+	case !refusal.IsAboutDocument() && e.unknownErrors < maxUnknownErrors:
+		e.unknownErrors++
 		return false, refusal
 	case e.form < essentials:
 		e.refusal = cmp.Or(e.refusal, refusal)
 		e.form = e.form.next(e.refusal)
 		return false, nil
 	case isAboutIndex(refusal):
-		e.form, e.refusal, e.doubts = whole, nil, 0
+		e.form, e.refusal, e.unknownErrors = whole, nil, 0
 		return false, refusal
 	default:
 		faults := outcome.FaultsOf(e.document)

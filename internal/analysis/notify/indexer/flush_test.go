@@ -187,14 +187,14 @@ func TestFlush_UnknownErrorOfOneAlertBlocksNothing(t *testing.T) {
 		})
 		s, _ := connect(t, mock.URL)
 		add(t, s, withData(`{"poison":1}`))
-		for range maxDoubts {
+		for range maxUnknownErrors {
 			expectWait(t, s, "")
 		}
 		if outcome := flush(t, s); len(outcome.Fallbacks) != 1 {
 			t.Errorf("%s: %+v", failure.Type, outcome)
 		}
 		add(t, s, withData(`"broken shard"`)) // no form helps, so the fault may be the indexer's
-		for range 3 * (maxDoubts + 1) {
+		for range 3 * (maxUnknownErrors + 1) {
 			expectWait(t, s, "")
 		}
 		mock.OnItem(nil)

@@ -111,9 +111,9 @@ type entry struct {
 	document []byte
 	address  int // see found.address
 
-	form    form
-	refusal *opensearch.Error // why the whole document was refused
-	doubts  int               // unknown errors so far
+	form          form
+	refusal       *opensearch.Error // why the whole document was refused
+	unknownErrors int               // so far
 
 	file   string
 	offset int64

@@ -142,7 +142,7 @@ func TestOpenSearch_CraftedAlertsArrive(t *testing.T) {
 		records = append(records, withData(`{`+member+`}`), withData(`{"srcip":"8.8.8.8",`+member+`}`))
 	}
 	add(t, s, records...)
-	for range maxDoubts {
+	for range maxUnknownErrors {
 		if _, err := s.Flush(t.Context()); err != nil {
 			t.Log(err)
 		}
