@@ -19,15 +19,15 @@ type dayKey struct {
 // day holds the files of one series and date on both sides.
 type day struct {
 	dayKey
-	parts   []*part // the home's, including the staged ones
-	sources []*part // the backup's, and those that were set aside
-	differs bool
+	parts   []*part // the home's files, including the staged ones
+	sources []*part // the backup's files, and those that were set aside
+	differs bool    // the records of both sides must be compared
 
 	// The checksum files; "" if absent.
 	ownSeal, archivedSeal, asideSeal daily.Seal
-	seal                             daily.Seal // after the merge
+	seal                             daily.Seal // the checksum file after the merge
 
-	isAltered bool // the home's checksum file covers the backup's text, and not its own
+	isAltered bool // the home's files are altered: their checksum file covers the backup's text instead
 }
 
 func (d *day) path(number int) string {

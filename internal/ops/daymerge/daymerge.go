@@ -4,6 +4,15 @@
 // The records of the home keep their files and offsets, because positions of destinations, the
 // spool's last commit and references to alerts point there. So records that the home lacks either
 // complete its copy of their file, or become a further numbered file of their day.
+//
+// A record is in one of two states:
+//   - intact: it looks as the analysis has written it.
+//   - damaged: it holds zeros, is invalid JSON, or is truncated, which means that it lacks its end.
+//
+// A file is in one of three:
+//   - damaged: it has a damaged record, or a bad gzip stream, which can't be decompressed to its end.
+//   - altered: it has other intact records than those that the checksum of its day covers.
+//   - intact: it is neither damaged nor altered.
 package daymerge
 
 import (
@@ -72,8 +81,8 @@ type Backup struct {
 // Outcome lists paths in the home.
 type Outcome struct {
 	Merged   []string `json:"merged,omitempty"`   // files that get records for a day that both sides have
-	Repaired []string `json:"repaired,omitempty"` // damaged files that are replaced
-	Damaged  []string `json:"damaged,omitempty"`  // files that neither side has whole
+	Repaired []string `json:"repaired,omitempty"` // damaged or altered files that are replaced
+	Damaged  []string `json:"damaged,omitempty"`  // files that are still damaged, because neither side has an intact copy
 	Ignored  []string `json:"ignored,omitempty"`  // the backup's files of days whose checksum fits only the home's copy
 }
 

@@ -13,38 +13,39 @@ import (
 	"testudo/internal/platform/blockgzip"
 )
 
-// lossMark ends a repaired file whose later records are unreadable. Searches report it as damage.
-const lossMark = "The rest of this file was damaged, and a restore could not bring it back.\n"
+// damageNotice ends a repaired file whose later records are lost. Searches report it as a damaged record.
+const damageNotice = "The rest of this file was damaged, and a restore could not bring it back.\n"
 
-// fileMerge brings the records of one file of the backup into the home.
+// fileMerge brings the records of one file of the backup, the source, into the home.
 type fileMerge struct {
 	*Merge
 	day    *day
 	source *part
 
-	records  *recordSet // of source
-	size     int64      // of these records
-	hasZeros bool       // a crash or a disk has overwritten some of them
+	records  *recordSet // the source's records that the home may lack
+	size     int64      // the bytes of the source's records, without a truncated last one
+	hasZeros bool       // the source is damaged: a crash or a disk has overwritten records with zeros
 	arrival  forward.Arrival
 }
 
-// overlap counts the records of a file of the home.
+// overlap compares the records of a file of the home with those of the source.
 type overlap struct {
 	*part
-	shared  int // the source has them too
-	own     int // the sound ones among the others
-	damaged int // the unsound ones that the source can replace
+	shared  int // records that the source has too
+	own     int // intact records that the source lacks
+	damaged int // damaged records that the source can replace
 
-	diverges bool // it has an own record before the source's end
+	diverges bool // the file has an own record before the source's end
 }
 
-func (o overlap) isDamaged() bool { return o.damaged > 0 || o.isBroken }
+func (o overlap) isDamaged() bool { return o.damaged > 0 || o.hasBadGzip }
 
+// run keeps or repairs the home's copy of the source, or adds a file with the missing records.
 func (f *fileMerge) run(ctx context.Context) error {
 	if err := f.readSource(ctx); err != nil {
 		return err
 	}
-	twin, err := f.findTwin(ctx)
+	homeCopy, err := f.findHomeCopy(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,25 +55,25 @@ func (f *fileMerge) run(ctx context.Context) error {
 
 	missing := f.records.left
 	switch {
-	case f.source.isBroken && twin.shared > 0 && twin.isCompressed() && !twin.isDamaged():
-		missing = 0 // the home's copy is whole, so the differences are damage
-	case f.source.isBroken:
+	case f.source.hasBadGzip && homeCopy.shared > 0 && homeCopy.isCompressed() && !homeCopy.isDamaged():
+		missing = 0 // the home's copy is intact, so the records that it lacks are damaged
+	case f.source.hasBadGzip:
 		f.Damaged = append(f.Damaged, f.source.name)
-	case f.hasZeros && twin.shared > 0 && twin.fillsZerosOf(f.home, f.source, f.size):
+	case f.hasZeros && homeCopy.shared > 0 && homeCopy.fillsZerosOf(f.home, f.source, f.size):
 		missing = 0
 	}
 
-	isAltered := f.day.isAltered && twin.own > 0 && twin.own <= missing
+	isAltered := f.day.isAltered && homeCopy.own > 0 && homeCopy.own <= missing
 	switch {
-	case twin.part == nil && missing == 0:
+	case homeCopy.part == nil && missing == 0:
 		return nil
-	case twin.part == nil:
+	case homeCopy.part == nil:
 		return f.add(ctx)
-	case missing == 0 && (!twin.isDamaged() || !f.isSourceFinal()):
-		f.keep(twin)
+	case missing == 0 && (!homeCopy.isDamaged() || !f.isSourceFinal()):
+		f.keep(homeCopy)
 		return nil
-	case twin.own == 0, twin.isDamaged(), isAltered:
-		return f.repair(ctx, twin, isAltered)
+	case homeCopy.own == 0, homeCopy.isDamaged(), isAltered:
+		return f.repair(ctx, homeCopy, isAltered)
 	}
 	return f.add(ctx)
 }
@@ -80,13 +81,13 @@ func (f *fileMerge) run(ctx context.Context) error {
 // isSourceFinal reports whether the source has all records that its file has ever had.
 func (f *fileMerge) isSourceFinal() bool {
 	isPast := f.day.date < dayfile.DayOf(f.backup.Made.Local())
-	return !f.source.isBroken && (f.source.isCompressed() || isPast && !f.source.isAside)
+	return !f.source.hasBadGzip && (f.source.isCompressed() || isPast && !f.source.isAside)
 }
 
 func (f *fileMerge) readSource(ctx context.Context) error {
 	var hashes []uint64
 	err := f.source.eachRecord(ctx, f.home, func(record []byte, _ int64) error {
-		if !isTorn(record) {
+		if !isTruncated(record) {
 			hashes = append(hashes, hashOf(record))
 			f.size += int64(len(record))
 			f.hasZeros = f.hasZeros || bytes.IndexByte(record, 0) >= 0
@@ -94,14 +95,14 @@ func (f *fileMerge) readSource(ctx context.Context) error {
 		return nil
 	})
 	f.records = newRecordSet(hashes)
-	if f.source.isBroken && !f.source.isStaged() {
+	if f.source.hasBadGzip && !f.source.isStaged() {
 		f.Replaced = append(f.Replaced, f.source.name)
 	}
 	return err
 }
 
 // candidates returns the home's files that may have records of the source, the likeliest first.
-// An equal line in the copy of another of the backup's files is another event.
+// It leaves out the copies of the backup's other files, because an equal line there is another event.
 func (f *fileMerge) candidates() (parts []*part) {
 	for _, p := range slices.SortedFunc(slices.Values(f.day.parts), compareParts) {
 		if p.copyOf == nil || p.copyOf.id == f.source.id || p.copyOf.isAside != f.source.isAside {
@@ -113,23 +114,24 @@ func (f *fileMerge) candidates() (parts []*part) {
 	return slices.Concat(parts[first:], parts[:first])
 }
 
-// findTwin takes the home's records out of f.records. It returns the home's copy of the source:
-// the file that shares most records, or else an empty or ruined file with its number.
-func (f *fileMerge) findTwin(ctx context.Context) (twin overlap, err error) {
+// findHomeCopy takes the home's records out of f.records. It returns the home's copy of the source:
+// the file that shares most records, or else the file with its number, if that is empty or
+// damaged up to the source's end.
+func (f *fileMerge) findHomeCopy(ctx context.Context) (homeCopy overlap, err error) {
 	for _, p := range f.candidates() {
 		if f.records.left == 0 {
 			break
 		}
 		o, err := f.subtract(ctx, p)
 		if err != nil {
-			return twin, err
+			return homeCopy, err
 		}
-		isFallback := twin.part == nil && p.id == f.source.id && !o.diverges
-		if o.shared > twin.shared || isFallback {
-			twin = o
+		isFallback := homeCopy.part == nil && p.id == f.source.id && !o.diverges
+		if o.shared > homeCopy.shared || isFallback {
+			homeCopy = o
 		}
 	}
-	return twin, nil
+	return homeCopy, nil
 }
 
 // subtract takes the records of p out of f.records.
@@ -139,10 +141,10 @@ func (f *fileMerge) subtract(ctx context.Context, p *part) (overlap, error) {
 		switch {
 		case f.records.take(record):
 			o.shared++
-		case p.isSound(record):
+		case p.isIntact(record):
 			o.own++
 			o.diverges = o.diverges || offset < f.size
-		case offset < f.size && (o.own == 0 || !isTorn(record)): // the node mends the end of its own records
+		case offset < f.size && (o.own == 0 || !isTruncated(record)): // the node itself repairs a truncated record after its own
 			o.damaged++
 		}
 		return nil
@@ -151,15 +153,15 @@ func (f *fileMerge) subtract(ctx context.Context, p *part) (overlap, error) {
 }
 
 // keep leaves the home as it is, because it has all records of the source.
-func (f *fileMerge) keep(twin overlap) {
-	if twin.own == 0 {
-		twin.copyOf = f.source
+func (f *fileMerge) keep(homeCopy overlap) {
+	if homeCopy.own == 0 {
+		homeCopy.copyOf = f.source
 	}
-	if twin.isBroken {
-		f.Damaged = append(f.Damaged, twin.name)
+	if homeCopy.hasBadGzip {
+		f.Damaged = append(f.Damaged, homeCopy.name)
 	}
 	f.arrival.Size = f.size
-	f.arrive(forward.Present, twin.part)
+	f.arrive(forward.Present, homeCopy.part)
 }
 
 func (f *fileMerge) arrive(kind forward.ArrivalKind, p *part) {
@@ -181,11 +183,11 @@ func (f *fileMerge) add(ctx context.Context) error {
 	return nil
 }
 
-// repair stages a replacement for the twin: the source, followed by the twin's newer records.
-func (f *fileMerge) repair(ctx context.Context, twin overlap, isAltered bool) error {
+// repair stages a replacement for the home's copy: the source, followed by the copy's newer records.
+func (f *fileMerge) repair(ctx context.Context, homeCopy overlap, isAltered bool) error {
 	f.records.refill()
 	for _, p := range f.candidates() {
-		if p.id == twin.id {
+		if p.id == homeCopy.id {
 			continue
 		}
 		if _, err := f.subtract(ctx, p); err != nil {
@@ -193,27 +195,27 @@ func (f *fileMerge) repair(ctx context.Context, twin overlap, isAltered bool) er
 		}
 	}
 
-	if twin.isDamaged() || isAltered {
-		f.Repaired = append(f.Repaired, twin.name)
-		f.Replaced = append(f.Replaced, twin.name)
+	if homeCopy.isDamaged() || isAltered {
+		f.Repaired = append(f.Repaired, homeCopy.name)
+		f.Replaced = append(f.Replaced, homeCopy.name)
 	} else {
-		f.Merged = append(f.Merged, twin.name)
+		f.Merged = append(f.Merged, homeCopy.name)
 	}
 	kind := forward.Repaired
-	if twin.shared == 0 && !twin.isDamaged() { // it is empty
+	if homeCopy.shared == 0 && !homeCopy.isDamaged() { // the home's copy is empty
 		kind = forward.Added
 	}
 
-	err := f.stagePart(twin.part, func(w io.Writer) error {
+	err := f.stagePart(homeCopy.part, func(w io.Writer) error {
 		if err := f.copySource(ctx, w); err != nil || isAltered {
 			return err
 		}
-		return f.copyNewer(ctx, w, twin.part)
+		return f.copyNewer(ctx, w, homeCopy.part)
 	})
-	if twin.own == 0 {
-		twin.copyOf = f.source
+	if homeCopy.own == 0 {
+		homeCopy.copyOf = f.source
 	}
-	f.arrive(kind, twin.part)
+	f.arrive(kind, homeCopy.part)
 	return err
 }
 
@@ -228,40 +230,40 @@ func (f *fileMerge) copySource(ctx context.Context, w io.Writer) error {
 		return err
 	})
 	f.arrival.Omitted = f.size - f.arrival.Size
-	if err == nil && f.source.isBroken {
-		_, err = io.WriteString(w, lossMark)
+	if err == nil && f.source.hasBadGzip {
+		_, err = io.WriteString(w, damageNotice)
 	}
 	return err
 }
 
-// copyNewer writes the twin's records that the source lacks. Damage beyond the source's end stays,
-// so that searches go on reporting it.
-func (f *fileMerge) copyNewer(ctx context.Context, w io.Writer, twin *part) error {
+// copyNewer writes the records of the home's copy that the source lacks. Damaged records beyond the
+// source's end stay, so that searches go on reporting them.
+func (f *fileMerge) copyNewer(ctx context.Context, w io.Writer, homeCopy *part) error {
 	f.records.refill()
 	isFinal := f.isSourceFinal()
-	hasLoss := twin.isBroken && !isFinal
-	err := twin.eachRecord(ctx, f.home, func(record []byte, offset int64) error {
+	staysDamaged := homeCopy.hasBadGzip && !isFinal
+	err := homeCopy.eachRecord(ctx, f.home, func(record []byte, offset int64) error {
 		overlapping := min(max(f.size-offset, 0), int64(len(record)))
 		switch {
 		case f.records.take(record):
 			return nil
-		case twin.isBroken && overlapping > 0: // a damaged compression can yield any text
+		case homeCopy.hasBadGzip && overlapping > 0: // a bad gzip stream can yield any text
 			return nil
-		case twin.isSound(record):
+		case homeCopy.isIntact(record):
 		case isFinal:
 			return nil
 		default:
 			record = record[overlapping:]
-			hasLoss = hasLoss || len(record) > 0 && !twin.isSound(record)
+			staysDamaged = staysDamaged || len(record) > 0 && !homeCopy.isIntact(record)
 		}
 		_, err := w.Write(record)
 		return err
 	})
-	if hasLoss {
-		f.Damaged = append(f.Damaged, twin.name)
+	if staysDamaged {
+		f.Damaged = append(f.Damaged, homeCopy.name)
 	}
-	if err == nil && hasLoss && twin.isBroken {
-		_, err = io.WriteString(w, lossMark)
+	if err == nil && staysDamaged && homeCopy.hasBadGzip {
+		_, err = io.WriteString(w, damageNotice)
 	}
 	return err
 }
@@ -287,6 +289,6 @@ func (f *fileMerge) stagePart(p *part, write func(io.Writer) error) error {
 	writer.Wait()
 	p.path = withPrefix(stagedPrefix, p.name)
 	p.unwritten = nil
-	p.isBroken = false
+	p.hasBadGzip = false
 	return err
 }

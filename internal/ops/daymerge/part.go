@@ -27,14 +27,14 @@ const maxRecord = 16 << 20
 type part struct {
 	series  dayfile.Series
 	id      dayfile.ID
-	name    string // in the home or in the backup
+	name    string // the file's path in the home or in the backup
 	path    string // where its content is now
 	suffix  string // as dayfile.Series.Parse returns it
-	isAside bool
+	isAside bool   // the name ends in asideSuffix
 
-	unwritten []byte // committed text that a crash has kept from the file's end
-	copyOf    *part  // the backup's file that has all records of this one; may be nil
-	isBroken  bool   // reading has found that it can't be decompressed to its end
+	unwritten  []byte // committed text that a crash has kept from the file's end
+	copyOf     *part  // the backup's file that has all records of this one; may be nil
+	hasBadGzip bool   // read has found that the file can't be decompressed to its end
 }
 
 // parse returns false unless name is the path of a day's file or checksum file.
@@ -70,7 +70,7 @@ func (p *part) findUnwritten(home confine.Dir, outputs []spool.Output) {
 	}
 }
 
-// read passes the file's text to use. If the compression is damaged, it sets p.isBroken instead of failing.
+// read passes the file's text to use. If the gzip stream is bad, it sets p.hasBadGzip instead of failing.
 func (p *part) read(home confine.Dir, use func(io.Reader) error) error {
 	f, _, err := openfile.Regular(home.OpenFile, p.path)
 	if err != nil {
@@ -82,21 +82,21 @@ func (p *part) read(home confine.Dir, use func(io.Reader) error) error {
 	}
 	text, err := gzip.NewReader(f)
 	if err != nil {
-		return p.noteDamage(err)
+		return p.noteBadGzip(err)
 	}
 	return use(salvager{p, text})
 }
 
-// noteDamage returns err only if it comes from the file system.
-func (p *part) noteDamage(err error) error {
+// noteBadGzip sets p.hasBadGzip, unless err comes from the file system. Then it returns err.
+func (p *part) noteBadGzip(err error) error {
 	if _, isIO := errors.AsType[*fs.PathError](err); isIO {
 		return err
 	}
-	p.isBroken = true
+	p.hasBadGzip = true
 	return nil
 }
 
-// salvager reads a compressed text up to its first damage.
+// salvager reads a gzip stream up to its first error.
 type salvager struct {
 	part *part
 	text io.Reader
@@ -105,7 +105,7 @@ type salvager struct {
 func (s salvager) Read(buffer []byte) (int, error) {
 	n, err := s.text.Read(buffer)
 	if err != nil && !errors.Is(err, io.EOF) {
-		err = cmp.Or(s.part.noteDamage(err), io.EOF)
+		err = cmp.Or(s.part.noteBadGzip(err), io.EOF)
 	}
 	return n, err
 }
@@ -126,24 +126,24 @@ func (p *part) beginsWith(home confine.Dir, archived File, isCompressed bool) bo
 		}
 		return err
 	})
-	isDamaged := view.isBroken || isCompressed && rest > 0
+	isDamaged := view.hasBadGzip || isCompressed && rest > 0
 	return err == nil && !isDamaged && bytes.Equal(hash.Sum(nil), archived.Sum[:])
 }
 
 // fillsZerosOf reports whether p begins with the first size bytes of damaged, apart from their zeros.
 func (p *part) fillsZerosOf(home confine.Dir, damaged *part, size int64) (fills bool) {
-	err := p.read(home, func(whole io.Reader) error {
+	err := p.read(home, func(intact io.Reader) error {
 		return damaged.read(home, func(text io.Reader) error {
-			fills = isEqualButForZeros(bufio.NewReader(whole), bufio.NewReader(text), size)
+			fills = isEqualButForZeros(bufio.NewReader(intact), bufio.NewReader(text), size)
 			return nil
 		})
 	})
 	return fills && err == nil
 }
 
-func isEqualButForZeros(whole, damaged *bufio.Reader, size int64) bool {
+func isEqualButForZeros(intact, damaged *bufio.Reader, size int64) bool {
 	for range size {
-		want, wantErr := whole.ReadByte()
+		want, wantErr := intact.ReadByte()
 		got, gotErr := damaged.ReadByte()
 		if wantErr != nil || gotErr != nil || got != want && got != 0 {
 			return false
@@ -205,12 +205,12 @@ func splitRecords(text []byte, atEnd bool) (length int, record []byte, _ error) 
 	return 0, nil, nil
 }
 
-// isTorn reports whether a record lacks its end, as the last one of a growing file may.
-func isTorn(record []byte) bool { return record[len(record)-1] != '\n' && len(record) < maxRecord }
+// isTruncated reports whether a record lacks its end, as the last one of a growing file may.
+func isTruncated(record []byte) bool { return record[len(record)-1] != '\n' && len(record) < maxRecord }
 
-// isSound reports whether a record looks as the analysis would have written it.
-func (p *part) isSound(record []byte) bool {
-	if isTorn(record) || bytes.IndexByte(record, 0) >= 0 {
+// isIntact reports whether a record looks as the analysis would have written it.
+func (p *part) isIntact(record []byte) bool {
+	if isTruncated(record) || bytes.IndexByte(record, 0) >= 0 {
 		return false
 	}
 	return p.series.Ext != "json" || json.Valid(record)
