@@ -79,7 +79,7 @@ func newFunctions(
 		Release:  b.releases.presented,
 	}
 	if db.stays != nil {
-		modules.Stays = db.stays.keeper
+		modules.DataMoves = db.stays.keeper
 	}
 	s.parts = []functions.Part{
 		agents, changes, s.manager, ruleset, tokens,

@@ -81,7 +81,7 @@ func (d *Decoder) check(ctx context.Context, e *event.Event, message cjson.Value
 	}
 	hadResult := known
 	turnsFailed := known && previous != c.result && c.result == "failed"
-	switch isNews, isRepeat := d.stays.Check(e.AgentID, c.policyID, c.id, turnsFailed); {
+	switch isNews, isRepeat := d.moves.Check(e.AgentID, c.policyID, c.id, turnsFailed); {
 	case isRepeat:
 		previous = c.result
 	case isNews && previous == c.result: // it had another result in between, at another node

@@ -47,8 +47,8 @@ func (d *Decoder) dumpEnd(ctx context.Context, agentID string, message cjson.Val
 		return err
 	}
 	reported, found, err := d.scanHash(ctx, agentID, policyID)
-	d.stays.DumpEnded(agentID, policyID, found)
-	d.stays.Compared(agentID, policyID, reported == stored)
+	d.moves.DumpEnded(agentID, policyID, found)
+	d.moves.Compared(agentID, policyID, reported == stored)
 	if !found || reported == stored {
 		return err
 	}
@@ -88,7 +88,7 @@ func (d *Decoder) policies(ctx context.Context, agentID string, message cjson.Va
 			break
 		}
 	}
-	d.stays.Listed(agentID, listed)
+	d.moves.Listed(agentID, listed)
 	return nil
 }
 

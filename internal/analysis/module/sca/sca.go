@@ -25,7 +25,7 @@ var identity = &event.Decoder{Name: "sca", Type: module.Type}
 type Decoder struct {
 	database module.Database
 	sender   module.Sender
-	stays    module.Policies
+	moves    module.Policies
 	log      *slog.Logger
 	document cjson.Document
 	request  module.Request
@@ -36,7 +36,7 @@ func New(env module.Env) *Decoder {
 	if env.Policies == nil {
 		env.Policies = alwaysCurrent{}
 	}
-	return &Decoder{database: env.Database, sender: env.Sender, stays: env.Policies, log: logging.Limited(env.Log)}
+	return &Decoder{database: env.Database, sender: env.Sender, moves: env.Policies, log: logging.Limited(env.Log)}
 }
 
 // alwaysCurrent implements module.Policies for a node that doesn't track the moves of agents.

@@ -62,7 +62,7 @@ func (d *Decoder) summary(ctx context.Context, e *event.Event, message cjson.Val
 	if err != nil {
 		return err
 	}
-	isNews, isRepeat := d.stays.Summary(e.AgentID, s.policyID, s.first, s.forceAlert)
+	isNews, isRepeat := d.moves.Summary(e.AgentID, s.policyID, s.first, s.forceAlert)
 	hasChanged := e.Settle("scan", previous) != s.hash && !s.first
 	if isNews || !isRepeat && (hasChanged || s.forceAlert) {
 		s.addFields(e)
@@ -81,7 +81,7 @@ func (d *Decoder) summary(ctx context.Context, e *event.Event, message cjson.Val
 		err = d.requestDump(e.AgentID, s.policyID, true)
 	}
 	stored, found, queryErr := d.find(ctx, e.AgentID, "sca query_results", s.policyID)
-	d.stays.Compared(e.AgentID, s.policyID, found && stored == s.hash)
+	d.moves.Compared(e.AgentID, s.policyID, found && stored == s.hash)
 	if queryErr == nil && (!found || stored != s.hash) {
 		err = d.requestDump(e.AgentID, s.policyID, s.first)
 	}

@@ -36,13 +36,13 @@ type Agents interface {
 
 // Config describes the node that the functions run on.
 type Config struct {
-	Home     confine.Dir
-	Database wdb.Querier
-	Agents   Agents
-	Scans    Scans
-	Stays    Stays                 // nil if the node doesn't track the moves of agents
-	Release  *wazuhversion.Current // decides the wording of answers; may be nil
-	Now      func() time.Time      // defaults to time.Now
+	Home      confine.Dir
+	Database  wdb.Querier
+	Agents    Agents
+	Scans     Scans
+	DataMoves DataMoves             // nil if the node doesn't track the moves of agents
+	Release   *wazuhversion.Current // decides the wording of answers; may be nil
+	Now       func() time.Time      // defaults to time.Now
 
 	// AnswerBytes limits the size of the items in one answer. The default is 64 MiB.
 	AnswerBytes int

@@ -69,10 +69,10 @@ func (a *API) openFindings(ctx context.Context, s *agentapi.Selection, r *result
 		return a.openWazuhsFindings(ctx, id)
 	}
 
-	if a.cfg.Stays != nil {
+	if a.cfg.DataMoves != nil {
 		waiting, cancel := context.WithTimeout(ctx, handoverWait)
 		defer cancel()
-		a.cfg.Stays.WaitHandover(waiting, id)
+		a.cfg.DataMoves.WaitHandover(waiting, id)
 	}
 	entry := a.cfg.Scans.Facts(ctx, id, hostfacts.Software)
 	if entry.Host == nil || entry.Gap == hostfacts.NotReported {

@@ -18,8 +18,8 @@ import (
 // This file adds to an answer how old its data is, and which agents it may lack
 // (docs/internals/module-functions.md#age-and-stale-data).
 
-// Stays knows how current this node's data of an agent is. datamove.Keeper implements it.
-type Stays interface {
+// DataMoves knows how current this node's data of an agent is. datamove.Keeper implements it.
+type DataMoves interface {
 	WaitHandover(context.Context, agent.ID)
 	Standing(context.Context, agent.ID, agenttable.Parts) datamove.Standing
 }
@@ -65,15 +65,15 @@ func reader[A arguments](a *API, module, name string, parts agenttable.Parts, ru
 
 // standings returns the selected agents whose data is stale, and when each agent's data was current.
 func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agenttable.Parts) (stale []errcode.ID, asOf map[string]string) {
-	if a.cfg.Stays == nil {
+	if a.cfg.DataMoves == nil {
 		return nil, nil
 	}
 	waiting, cancel := context.WithTimeout(ctx, handoverWait)
 	defer cancel()
 	asOf = map[string]string{}
 	for _, id := range s.Enrolled(new(result.Affected)) {
-		a.cfg.Stays.WaitHandover(waiting, id)
-		standing := a.cfg.Stays.Standing(ctx, id, a.collected(ctx, id, parts))
+		a.cfg.DataMoves.WaitHandover(waiting, id)
+		standing := a.cfg.DataMoves.Standing(ctx, id, a.collected(ctx, id, parts))
 		if standing.IsStale {
 			stale = append(stale, errcode.TextID(id.String()))
 		}
@@ -85,7 +85,7 @@ func (a *API) standings(ctx context.Context, s *agentapi.Selection, parts agentt
 }
 
 func (a *API) isStale(ctx context.Context, id agent.ID, parts agenttable.Parts) bool {
-	return a.cfg.Stays != nil && a.cfg.Stays.Standing(ctx, id, parts).IsStale
+	return a.cfg.DataMoves != nil && a.cfg.DataMoves.Standing(ctx, id, parts).IsStale
 }
 
 // collected leaves out the registry for an agent that has none.

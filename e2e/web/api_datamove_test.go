@@ -19,7 +19,7 @@ import (
 	"testudo/internal/testkit/e2e"
 )
 
-const stayRules = `<group name="stays,">
+const moveRules = `<group name="stays,">
 <rule id="100100" level="9"><match>^listening </match><check_diff/><description>The ports have changed.</description></rule>
 <rule id="100101" level="15"><if_sid>510</if_sid><if_fts/><description>A new finding.</description></rule>
 </group>`
@@ -95,7 +95,7 @@ func TestAgentData_FollowsTheAgent(t *testing.T) {
 	t.Parallel()
 	c := apitest.Start(t, apitest.Options{Joined: true, Prepare: func(n *apitest.Node) {
 		n.Write(layout.Keys, apitest.AgentKey(1).Line())
-		n.Write(layout.RulesDir+"/stays.xml", stayRules)
+		n.Write(layout.RulesDir+"/stays.xml", moveRules)
 	}})
 	api, a, b := c.Master().Admin(), c.Nodes[1], c.Nodes[2]
 	host := newMovingAgent(t, a, b)
