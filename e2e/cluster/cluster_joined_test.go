@@ -90,7 +90,7 @@ func TestJoined_RotationUnderLoad(t *testing.T) {
 
 // runAtMaster runs a command at the elected master. If that stalls on a busy machine and loses its
 // role, the command rightly fails, and is repeated at the next master.
-func runAtMaster(t *testing.T, f *localcluster.Fleet, args ...string) {
+func runAtMaster(t *testing.T, f *localcluster.Cluster, args ...string) {
 	t.Helper()
 	master := e2e.ElectedMaster(t, f)
 	before, err := master.Election(t.Context())

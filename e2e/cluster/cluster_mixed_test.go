@@ -52,13 +52,13 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 // mixed changes the agents of a cluster, and remembers what each node must know.
 type mixed struct {
 	t      *testing.T
-	f      *localcluster.Fleet
+	f      *localcluster.Cluster
 	keys   []agent.Key         // of the agents that change hasn't touched yet
 	groups map[agent.ID]string // of the others; "" for a removed agent
 }
 
 // newMixed enrols so many agents that this release wipes removed keys in place, and makes the first changes.
-func newMixed(t *testing.T, f *localcluster.Fleet) *mixed {
+func newMixed(t *testing.T, f *localcluster.Cluster) *mixed {
 	m := &mixed{t: t, f: f, keys: e2e.NewKeys(t, f.Master(), 400), groups: map[agent.ID]string{}}
 	m.change(false)
 	return m

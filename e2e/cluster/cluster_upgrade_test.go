@@ -93,7 +93,7 @@ func renameMaster(n *localcluster.Node) error {
 
 // connectAgents enrols agents and lets them report logins. An agent whose node stops moves
 // to the next one.
-func connectAgents(t *testing.T, f *localcluster.Fleet, count int) (agents *simulate.Fleet, stop func()) {
+func connectAgents(t *testing.T, f *localcluster.Cluster, count int) (agents *simulate.Fleet, stop func()) {
 	t.Helper()
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: 4})
 	check.Must(t, err)

@@ -56,7 +56,7 @@ type prometheus struct {
 
 // startPrometheus runs the example configuration against a cluster. It scrapes more often, and
 // its alerts fire without delay.
-func startPrometheus(t *testing.T, f *localcluster.Fleet) prometheus {
+func startPrometheus(t *testing.T, f *localcluster.Cluster) prometheus {
 	t.Helper()
 	var targets []string
 	for _, n := range f.Nodes() {

@@ -26,7 +26,7 @@ type enrolLoad struct {
 	newest atomic.Pointer[time.Time] // when the latest successful attempt began
 }
 
-func enrolAddresses(f *localcluster.Fleet) []string {
+func enrolAddresses(f *localcluster.Cluster) []string {
 	addresses := make([]string, len(f.Nodes()))
 	for i, n := range f.Nodes() {
 		addresses[i] = n.EnrolAddress()
@@ -34,7 +34,7 @@ func enrolAddresses(f *localcluster.Fleet) []string {
 	return addresses
 }
 
-func startEnrolLoad(t *testing.T, f *localcluster.Fleet) *enrolLoad {
+func startEnrolLoad(t *testing.T, f *localcluster.Cluster) *enrolLoad {
 	t.Helper()
 	l := new(enrolLoad)
 	l.newest.Store(new(time.Time))
@@ -64,7 +64,7 @@ func (l *enrolLoad) waitNext(t *testing.T) {
 }
 
 // checkKeys stops the load, and checks that every node has every acknowledged key.
-func (l *enrolLoad) checkKeys(t *testing.T, f *localcluster.Fleet) {
+func (l *enrolLoad) checkKeys(t *testing.T, f *localcluster.Cluster) {
 	t.Helper()
 	l.stop()
 	check.Must(t, l.CheckHomes(t.Context(), localcluster.Homes(f.Nodes()), time.Minute))

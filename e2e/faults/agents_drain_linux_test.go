@@ -23,7 +23,7 @@ const movingAgents = 60
 
 // sendNumberedEvents runs agents until the returned function is called, which checks that each
 // of their events has arrived once.
-func sendNumberedEvents(t *testing.T, f *localcluster.Fleet, addresses ...string) (finish func()) {
+func sendNumberedEvents(t *testing.T, f *localcluster.Cluster, addresses ...string) (finish func()) {
 	t.Helper()
 	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{e2e.EnrolAddress(f.Master())}, Count: movingAgents, Tries: 3})
 	check.Must(t, err)
@@ -52,7 +52,7 @@ func sendNumberedEvents(t *testing.T, f *localcluster.Fleet, addresses ...string
 }
 
 // awaitAgents waits until all agents are connected, and want accepts the nodes' counts.
-func awaitAgents(t *testing.T, f *localcluster.Fleet, want func(counts []int) bool) {
+func awaitAgents(t *testing.T, f *localcluster.Cluster, want func(counts []int) bool) {
 	t.Helper()
 	check.Within(t, time.Minute, func() string {
 		var list struct{ Nodes []ctl.Node }

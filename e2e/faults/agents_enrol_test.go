@@ -24,7 +24,7 @@ const authSocket = "queue/sockets/auth"
 // enrolTest is a cluster at which agents enrol while faults are injected.
 type enrolTest struct {
 	t       *testing.T
-	f       *localcluster.Fleet
+	f       *localcluster.Cluster
 	h       *keyhistory.History
 	proxies map[string]*proxy // each worker's proxy to the master, by worker name
 

@@ -29,7 +29,7 @@ func growDisk(t *testing.T, dir string, kib int) {
 // clusterWithSmallDisk creates a master and a worker, and mounts a small file system on
 // the subdirectory sub of the named node. If sub is ".", the node's whole directory is
 // on that file system.
-func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *localcluster.Fleet, n *localcluster.Node, dir string) {
+func clusterWithSmallDisk(t *testing.T, name, sub string, kib int) (f *localcluster.Cluster, n *localcluster.Node, dir string) {
 	t.Helper()
 	top := shortdir.New(t)
 	if sub == "." {
@@ -86,7 +86,7 @@ func TestFull_DiskOfTheWorker(t *testing.T) {
 	}
 }
 
-func fullDisk(t *testing.T, f *localcluster.Fleet, dir string, ownLog, states bool) {
+func fullDisk(t *testing.T, f *localcluster.Cluster, dir string, ownLog, states bool) {
 	if err := f.Start(e2e.Within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}

@@ -135,7 +135,7 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel() // most of the time is spent waiting
 			f, n, dir := clusterWithSmallDisk(t, tc.node, tc.sub, diskKiB)
-			full := &fullNode{Fleet: f, node: n, dir: dir, all: tc.sub == "."}
+			full := &fullNode{Cluster: f, node: n, dir: dir, all: tc.sub == "."}
 			full.begin(t)
 			full.runFull(t)
 			full.heal(t)
@@ -145,7 +145,7 @@ func TestFull_DiskOfTheNode(t *testing.T) {
 
 // fullNode is a cluster in which one node has a small disk.
 type fullNode struct {
-	*localcluster.Fleet
+	*localcluster.Cluster
 	node    *localcluster.Node
 	dir     string
 	all     bool // the small disk holds the node's whole directory, not only its databases
@@ -168,7 +168,7 @@ func (f *fullNode) begin(t *testing.T) {
 	if err := f.Start(e2e.Within(t, time.Minute), nil); err != nil {
 		t.Fatal(err)
 	}
-	e2e.WaitEqual(t, f.Fleet, 15*time.Second)
+	e2e.WaitEqual(t, f.Cluster, 15*time.Second)
 	check.Within(t, 30*time.Second, func() string { return agentsMissing(t, f.node) })
 	check.Within(t, 30*time.Second, func() string { return groupsMissing(t, f.node) })
 	const writers = 3
@@ -280,7 +280,7 @@ func (f *fullNode) change(t *testing.T) {
 func (f *fullNode) heal(t *testing.T) {
 	t.Helper()
 	growDisk(t, f.dir, roomyKiB)
-	e2e.WaitEqual(t, f.Fleet, 30*time.Second)
+	e2e.WaitEqual(t, f.Cluster, 30*time.Second)
 	check.Within(t, 30*time.Second, func() string {
 		if !strings.Contains(fullLog(f.node), canWriteLine) {
 			return fmt.Sprintf("the recovery wasn't logged; its log ends:\n%s", e2e.LogTail(f.node, 10))
@@ -299,8 +299,8 @@ func (f *fullNode) heal(t *testing.T) {
 		t.Fatal(err)
 	}
 	check.Within(t, 30*time.Second, f.multigroupMissing) // the last writes may have created one
-	e2e.WaitEqual(t, f.Fleet, 30*time.Second)
-	verify(t, f.Fleet)
+	e2e.WaitEqual(t, f.Cluster, 30*time.Second)
+	verify(t, f.Cluster)
 	checkAgentDB(t, f.node)
 	if err := f.node.Start(); err != nil {
 		t.Fatal(err)

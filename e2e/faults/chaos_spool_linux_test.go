@@ -50,7 +50,7 @@ type numbered struct {
 	sent map[string]int // by source, in this round
 }
 
-func startNumbered(t *testing.T, f *localcluster.Fleet, agents int) *numbered {
+func startNumbered(t *testing.T, f *localcluster.Cluster, agents int) *numbered {
 	t.Helper()
 	n, port := f.Master(), freeport.New(t)
 	l := &numbered{t: t, node: n, syslog: fmt.Sprintf("127.0.0.1:%d", port), alerts: map[string]int{}}

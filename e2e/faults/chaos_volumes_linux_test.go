@@ -132,7 +132,7 @@ func awaitStatus(t *testing.T, n *localcluster.Node, want string) {
 
 // awaitSales logs in at the last node, and searches until the number of each node's alerts is right.
 // Those of a complete search must be numbered without gaps or repeats.
-func awaitSales(t *testing.T, f *localcluster.Fleet, isRight func(found map[string]int, isComplete bool) bool) {
+func awaitSales(t *testing.T, f *localcluster.Cluster, isRight func(found map[string]int, isComplete bool) bool) {
 	t.Helper()
 	w := &truth{t: t, fleet: f}
 	api := w.newClient(&machine{Node: f.Nodes()[2]}, localcluster.APIUser)

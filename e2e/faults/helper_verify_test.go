@@ -18,7 +18,7 @@ import (
 
 // verify stops all nodes and checks the final state: equal file trees, intact databases
 // and no leftover files.
-func verify(t *testing.T, f *localcluster.Fleet) {
+func verify(t *testing.T, f *localcluster.Cluster) {
 	t.Helper()
 	for _, n := range f.Nodes() {
 		if n.PID() == 0 {

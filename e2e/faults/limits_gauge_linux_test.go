@@ -31,7 +31,7 @@ const (
 // gauge gives an input to a node or a command, and records the cost.
 type gauge struct {
 	testing.TB
-	fleet   *localcluster.Fleet
+	fleet   *localcluster.Cluster
 	node    *localcluster.Node
 	program string
 	client  *http.Client

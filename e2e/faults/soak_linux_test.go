@@ -92,7 +92,7 @@ type soak struct {
 	round       time.Duration
 	began       time.Time
 	judge       *truth
-	fleet       *localcluster.Fleet
+	fleet       *localcluster.Cluster
 	survivor    *localcluster.Node
 	syslogPorts map[*localcluster.Node]int
 	search      *indexertest.Server // nil if documents reads from a mock

@@ -32,7 +32,7 @@ const (
 // truth is a cluster with its agents, and the model of what has happened to them.
 type truth struct {
 	t         *testing.T
-	fleet     *localcluster.Fleet
+	fleet     *localcluster.Cluster
 	shape     string
 	isElected bool
 	isProxied bool

@@ -19,7 +19,7 @@ import (
 
 // team is three master-eligible processes with single sign-on, and an agent on a standby.
 type team struct {
-	*localcluster.Fleet
+	*localcluster.Cluster
 	front *signOnFront
 	web   sender
 }
@@ -90,7 +90,7 @@ func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 	})
 	master := c.Master()
 	check.Must(t, master.Kill())
-	e2e.ElectedMaster(t, c.Fleet, master)
+	e2e.ElectedMaster(t, c.Cluster, master)
 
 	b := second
 	b.step("the other sees that after the master's death, and closes it", func() {

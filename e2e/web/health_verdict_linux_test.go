@@ -170,7 +170,7 @@ type observer struct {
 	usual    []string // the problems that doctor finds without a fault, because of this machine
 }
 
-func newObserver(t *testing.T, f *localcluster.Fleet) *observer {
+func newObserver(t *testing.T, f *localcluster.Cluster) *observer {
 	o := &observer{m: f.Master(), w: f.Workers()[0], password: filepath.Join(t.TempDir(), "password")}
 	check.Must(t, os.WriteFile(o.password, []byte(f.APIPassword()), 0o600))
 	transport := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}} // a fault replaces the certificate

@@ -41,7 +41,7 @@ func (l *latencies) add(d time.Duration) {
 func (l *latencies) figure() Figure { return figure(l.s) }
 
 // keepaliveRate measures keep-alive writes to one database under concurrent reads.
-func (b *agentBench) keepaliveRate(ctx context.Context, f *localcluster.Fleet) error {
+func (b *agentBench) keepaliveRate(ctx context.Context, f *localcluster.Cluster) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -145,7 +145,7 @@ func (b *agentBench) readAgents(ctx context.Context, n *localcluster.Node, numbe
 }
 
 // queries measures how fast a large database answers lists, counts and filters.
-func (b *agentBench) queries(ctx context.Context, f *localcluster.Fleet) (err error) {
+func (b *agentBench) queries(ctx context.Context, f *localcluster.Cluster) (err error) {
 	b.o.Progress(Queries + ": starting the node")
 	began := time.Now()
 	if err := f.Start(ctx, nil); err != nil {

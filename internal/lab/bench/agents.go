@@ -124,7 +124,7 @@ func Agents(ctx context.Context, o AgentOptions) (*AgentReport, error) {
 		parts   []string
 		workers int
 		agents  int
-		run     func(context.Context, *localcluster.Fleet) error
+		run     func(context.Context, *localcluster.Cluster) error
 	}{
 		{[]string{InfoFull, InfoKeepalive}, 1, o.Agents, b.info},
 		{[]string{Groups}, 2, o.Agents, b.groups},
@@ -152,7 +152,7 @@ func (b *agentBench) wants(part string) bool { return slices.Contains(b.o.Parts,
 const agentsClusterJSON = `{"intervals": {"worker": {"sync_agent_info": 1}, "master": {"sync_agent_groups": 1, "agent_group_start_delay": 1}}}`
 
 // peaksOf returns the peak memory of the master and the highest peak of any worker.
-func peaksOf(f *localcluster.Fleet) (master, worker int64, err error) {
+func peaksOf(f *localcluster.Cluster) (master, worker int64, err error) {
 	err = eachUsage(f, func(n *localcluster.Node, u localcluster.Usage) {
 		if n.Role == "master" {
 			master = u.PeakRSS

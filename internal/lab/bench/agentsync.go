@@ -34,7 +34,7 @@ type exchangeSamples struct {
 
 // startAndSync starts the nodes and waits until every worker has sent all its agents to
 // the master once. It returns the nodes' peak memory up to then.
-func (b *agentBench) startAndSync(ctx context.Context, f *localcluster.Fleet) (master, worker int64, err error) {
+func (b *agentBench) startAndSync(ctx context.Context, f *localcluster.Cluster) (master, worker int64, err error) {
 	if err := f.Start(ctx, nil); err != nil {
 		return 0, 0, err
 	}
@@ -49,7 +49,7 @@ func (b *agentBench) startAndSync(ctx context.Context, f *localcluster.Fleet) (m
 
 // info measures the agent-info exchange, in which one worker sends all its agents to
 // the master.
-func (b *agentBench) info(ctx context.Context, f *localcluster.Fleet) error {
+func (b *agentBench) info(ctx context.Context, f *localcluster.Cluster) error {
 	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ const unreported = "SELECT count(*) AS n FROM agent WHERE id > 0 AND sync_status
 
 // runInfo updates all agents on the worker with one statement and waits until the
 // master has the changes.
-func (b *agentBench) runInfo(ctx context.Context, f *localcluster.Fleet, part string, heard int64, run int, s *exchangeSamples) error {
+func (b *agentBench) runInfo(ctx context.Context, f *localcluster.Cluster, part string, heard int64, run int, s *exchangeSamples) error {
 	worker := f.Workers()[0]
 	change := fmt.Sprintf("last_keepalive = %d, sync_status = 'syncreq'", heard)
 	arrived := fmt.Sprintf("SELECT count(*) AS n FROM agent WHERE id > 0 AND last_keepalive = %d", heard)
@@ -112,7 +112,7 @@ func (b *agentBench) runInfo(ctx context.Context, f *localcluster.Fleet, part st
 
 // groups measures the agent-groups exchange, in which the master sends the groups of
 // all agents to two workers.
-func (b *agentBench) groups(ctx context.Context, f *localcluster.Fleet) error {
+func (b *agentBench) groups(ctx context.Context, f *localcluster.Cluster) error {
 	firstMaster, firstWorker, err := b.startAndSync(ctx, f)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (b *agentBench) groups(ctx context.Context, f *localcluster.Fleet) error {
 
 // runGroups moves every agent to the next group and waits until the workers have the
 // change.
-func (b *agentBench) runGroups(ctx context.Context, f *localcluster.Fleet, shift int, s *exchangeSamples) error {
+func (b *agentBench) runGroups(ctx context.Context, f *localcluster.Cluster, shift int, s *exchangeSamples) error {
 	master := f.Master()
 	group := fmt.Sprintf("printf('default,bench-%%02d', (id + %d) %% %d)", shift, seedGroups)
 	prepare := []string{
@@ -164,7 +164,7 @@ func (b *agentBench) runGroups(ctx context.Context, f *localcluster.Fleet, shift
 // exchange calls change and then measures how long wait takes. It also reads the
 // duration that the nodes in logs recorded themselves, from the log lines that contain
 // tag.
-func (b *agentBench) exchange(f *localcluster.Fleet, s *exchangeSamples, logs []*localcluster.Node, tag string, change, wait func() error) error {
+func (b *agentBench) exchange(f *localcluster.Cluster, s *exchangeSamples, logs []*localcluster.Node, tag string, change, wait func() error) error {
 	tails := make([]*poll.Tail, len(logs))
 	for i, n := range logs {
 		tail, err := poll.OpenTail(filepath.Join(n.Home, layout.ClusterLog))
@@ -228,7 +228,7 @@ func finishedIn(log *poll.Tail, tag string) (sum time.Duration, err error) {
 	return sum, err
 }
 
-func (s *exchangeSamples) report(f *localcluster.Fleet, firstMaster, firstWorker int64) *ExchangeReport {
+func (s *exchangeSamples) report(f *localcluster.Cluster, firstMaster, firstWorker int64) *ExchangeReport {
 	return &ExchangeReport{
 		Workers: len(f.Workers()), Wall: figure(s.wall), Logged: figure(s.logged), MasterCPU: figure(s.masterCPU), WorkerCPU: figure(s.workerCPU),
 		FirstMasterPeak: firstMaster, FirstWorkerPeak: firstWorker, MasterPeak: s.masterPeak, WorkerPeak: s.workerPeak,

@@ -97,7 +97,7 @@ func noRequestLimit() *strings.Replacer {
 	return strings.NewReplacer("#access:\n", "access:\n  max_request_per_minute: 0\n")
 }
 
-func (b *apiBench) cluster(ctx context.Context, f *localcluster.Fleet) error {
+func (b *apiBench) cluster(ctx context.Context, f *localcluster.Cluster) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -243,7 +243,7 @@ func checkAnswer(ctx context.Context, c *localcluster.APIClient, path string) er
 }
 
 // page lets several clients read all agents at the same time.
-func (b *apiBench) page(ctx context.Context, f *localcluster.Fleet, c *localcluster.APIClient) (err error) {
+func (b *apiBench) page(ctx context.Context, f *localcluster.Cluster, c *localcluster.APIClient) (err error) {
 	b.o.Progress(fmt.Sprintf("%d clients page through all agents", b.o.Pagers))
 	pages := b.o.Agents/pageSize + 1 // one more page, because the list also includes the manager
 	r := &PagingReport{Clients: b.o.Pagers, Pages: b.o.Pagers * pages}

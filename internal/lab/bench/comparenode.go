@@ -28,7 +28,7 @@ type comparedNode struct {
 }
 
 // newComparedFleet installs one node below dir.
-func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone, keys []agent.Key) (*localcluster.Fleet, error) {
+func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone, keys []agent.Key) (*localcluster.Cluster, error) {
 	zoneFile := filepath.Join(dir, "zone")
 	if err := os.WriteFile(zoneFile, z.file(), 0o640); err != nil {
 		return nil, err

@@ -38,7 +38,9 @@ func (c CPUCost) per(count int) CPUCost {
 type cpuMeter struct{ master, worker int }
 
 // meterOf returns a meter for the master and the first worker of a running fleet.
-func meterOf(f *localcluster.Fleet) cpuMeter { return cpuMeter{f.Master().PID(), f.Workers()[0].PID()} }
+func meterOf(f *localcluster.Cluster) cpuMeter {
+	return cpuMeter{f.Master().PID(), f.Workers()[0].PID()}
+}
 
 // measure returns the CPU time that the processes use while work runs.
 func (m cpuMeter) measure(work func() error) (CPUCost, error) {
@@ -115,7 +117,7 @@ func micros(d time.Duration) float64 { return float64(d) / float64(time.Microsec
 
 // resetPeaks resets the nodes' peak memory, and returns the current memory of the master
 // and of the largest worker.
-func resetPeaks(f *localcluster.Fleet) (master, worker int64, err error) {
+func resetPeaks(f *localcluster.Cluster) (master, worker int64, err error) {
 	for _, n := range f.Nodes() {
 		if err := n.ResetPeak(); err != nil {
 			return 0, 0, err

@@ -112,7 +112,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 	}
 	steps := []struct {
 		agents int
-		run    func(context.Context, *localcluster.Fleet) error
+		run    func(context.Context, *localcluster.Cluster) error
 	}{{o.Agents, b.small}, {o.Many, b.large}}
 	for _, step := range steps {
 		if step.agents == 0 {
@@ -120,7 +120,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 		}
 		o.Progress(fmt.Sprintf("making %d agents", step.agents))
 		cluster := localcluster.Options{Workers: 2, Join: !o.Shared, API: !o.Shared, Dir: o.Dir, Prepare: seedAgents(ctx, step.agents)}
-		err := withFleet(ctx, cluster, func(ctx context.Context, f *localcluster.Fleet) error {
+		err := withFleet(ctx, cluster, func(ctx context.Context, f *localcluster.Cluster) error {
 			if err := f.Start(ctx, nil); err != nil {
 				return err
 			}
@@ -138,7 +138,7 @@ func DAPI(ctx context.Context, o DAPIOptions) (*DAPIReport, error) {
 }
 
 // logIn gets a token if the workers have joined.
-func (b *dapiBench) logIn(ctx context.Context, f *localcluster.Fleet) error {
+func (b *dapiBench) logIn(ctx context.Context, f *localcluster.Cluster) error {
 	if b.o.Shared {
 		return nil
 	}
@@ -161,7 +161,7 @@ func (b *dapiBench) onWorker(request string) string {
 
 // small measures the calls with small answers (localCalls) on the master and on a
 // worker. It then measures again while the second worker is stopped.
-func (b *dapiBench) small(ctx context.Context, f *localcluster.Fleet) error {
+func (b *dapiBench) small(ctx context.Context, f *localcluster.Cluster) error {
 	if err := b.measureBareSocket(ctx); err != nil {
 		return err
 	}
@@ -208,7 +208,7 @@ const frozenCalls = 20
 
 // frozen stops one worker with SIGSTOP and leaves calls waiting for it. Meanwhile it
 // measures calls on the master and on the other worker, which must not slow down.
-func (b *dapiBench) frozen(ctx context.Context, f *localcluster.Fleet) (err error) {
+func (b *dapiBench) frozen(ctx context.Context, f *localcluster.Cluster) (err error) {
 	b.o.Progress("the same calls, while others wait for a stopped node")
 	stuck := f.Workers()[1]
 	if err := stuck.Signal(syscall.SIGSTOP); err != nil {
@@ -244,7 +244,7 @@ func (b *dapiBench) frozen(ctx context.Context, f *localcluster.Fleet) (err erro
 
 // large measures one request with a large answer: it asks a worker for the list of all
 // agents.
-func (b *dapiBench) large(ctx context.Context, f *localcluster.Fleet) error {
+func (b *dapiBench) large(ctx context.Context, f *localcluster.Cluster) error {
 	b.o.Progress(fmt.Sprintf("one answer of %d agents", b.o.Many))
 	master, worker := f.Master(), f.Workers()[0]
 	r := &LargeReport{}

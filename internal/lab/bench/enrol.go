@@ -115,7 +115,7 @@ func noRateLimit() *strings.Replacer {
 }
 
 // cluster starts a master and one worker with the given number of agents.
-func (b *enrolBench) cluster(ctx context.Context, agents int) (*localcluster.Fleet, error) {
+func (b *enrolBench) cluster(ctx context.Context, agents int) (*localcluster.Cluster, error) {
 	b.o.Progress(fmt.Sprintf("a master and a worker with %d agents", agents))
 	herd := seedAgents(ctx, agents)
 	dir := b.o.Dir

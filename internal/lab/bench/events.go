@@ -104,7 +104,7 @@ func Events(ctx context.Context, o EventOptions) (report *EventReport, err error
 const NewNode = "new node"
 
 // startEventNode starts a cluster of one node and waits until it analyses events.
-func startEventNode(ctx context.Context, dir string, prepare func(*localcluster.Node) error) (*localcluster.Fleet, error) {
+func startEventNode(ctx context.Context, dir string, prepare func(*localcluster.Node) error) (*localcluster.Cluster, error) {
 	f, err := localcluster.New(ctx, localcluster.Options{Dir: dir, Prepare: prepare})
 	if err != nil {
 		return nil, err

@@ -43,7 +43,7 @@ const (
 // failoverBench is the state of one call of Failover.
 type failoverBench struct {
 	o      FailoverOptions
-	fleet  *localcluster.Fleet
+	fleet  *localcluster.Cluster
 	report FailoverReport
 	kills  killLog
 
@@ -70,7 +70,7 @@ func Failover(ctx context.Context, o FailoverOptions) (*FailoverReport, error) {
 	return &b.report, withFleet(ctx, cluster, b.run)
 }
 
-func (b *failoverBench) run(ctx context.Context, f *localcluster.Fleet) error {
+func (b *failoverBench) run(ctx context.Context, f *localcluster.Cluster) error {
 	b.fleet = f
 	b.o.Progress(fmt.Sprintf("%d master-eligible nodes and a worker in %s; %d agents enrol and connect", eligibleNodes, f.Dir(), b.o.Agents))
 	if err := withTimeout(ctx, b.prepare); err != nil {
@@ -109,7 +109,7 @@ func withTimeout(ctx context.Context, step func(context.Context) error) error {
 }
 
 // enrolAddresses returns the addresses at which the nodes of a fleet enrol agents.
-func enrolAddresses(f *localcluster.Fleet) []string {
+func enrolAddresses(f *localcluster.Cluster) []string {
 	addresses := make([]string, len(f.Nodes()))
 	for i, n := range f.Nodes() {
 		addresses[i] = n.EnrolAddress()

@@ -64,8 +64,8 @@ func (c *Comparison) add(side int, value float64) {
 type costBench struct {
 	o       ElectionCostOptions
 	report  ElectionCostReport
-	sides   [2]*localcluster.Fleet // the cluster with a fixed master, and the one with an elected master
-	changes int                    // number of file changes so far
+	sides   [2]*localcluster.Cluster // the cluster with a fixed master, and the one with an elected master
+	changes int                      // number of file changes so far
 }
 
 // ElectionCost compares two clusters of three nodes: one with a fixed master, and one
@@ -141,7 +141,7 @@ func (b *costBench) change(ctx context.Context, side int) error {
 // measureEnrolments enrols count agents at all nodes of a fleet, and waits until all nodes
 // have their keys. It returns the enrolments per second, and the nodes' CPU time for each
 // in microseconds.
-func measureEnrolments(ctx context.Context, f *localcluster.Fleet, clients, count int) (rate, cpu float64, err error) {
+func measureEnrolments(ctx context.Context, f *localcluster.Cluster, clients, count int) (rate, cpu float64, err error) {
 	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: enrolAddresses(f), Count: count, Clients: clients})
 	if err != nil {
 		return 0, 0, err
@@ -165,7 +165,7 @@ func measureEnrolments(ctx context.Context, f *localcluster.Fleet, clients, coun
 	return r.Achieved, micros(after-before) / float64(count), errors.Join(err, ctx.Err())
 }
 
-func totalCPU(f *localcluster.Fleet) (sum time.Duration, err error) {
+func totalCPU(f *localcluster.Cluster) (sum time.Duration, err error) {
 	for _, n := range f.Nodes() {
 		u, err := n.Usage()
 		if err != nil {

@@ -42,7 +42,7 @@ type uploader struct {
 }
 
 // newUploader logs in at every node. rate is the number of uploads per second.
-func newUploader(ctx context.Context, f *localcluster.Fleet, rate float64) (*uploader, error) {
+func newUploader(ctx context.Context, f *localcluster.Cluster, rate float64) (*uploader, error) {
 	u := &uploader{interval: time.Duration(float64(time.Second) / rate), failures: map[string]int{}}
 	defer u.closeIdle()
 	for _, n := range f.Nodes() {

@@ -141,7 +141,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	m.finishPart()
 	steps := []struct {
 		what string
-		do   func(context.Context, Options, *localcluster.Fleet, *integritySamples) error
+		do   func(context.Context, Options, *localcluster.Cluster, *integritySamples) error
 	}{
 		{"first sync", firstSync},
 		{"rounds in which nothing changes", idleRounds},
@@ -157,7 +157,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 	return nil
 }
 
-func firstSync(ctx context.Context, _ Options, f *localcluster.Fleet, m *integritySamples) error {
+func firstSync(ctx context.Context, _ Options, f *localcluster.Cluster, m *integritySamples) error {
 	if err := f.Start(ctx, nil); err != nil {
 		return err
 	}
@@ -182,7 +182,7 @@ func firstSync(ctx context.Context, _ Options, f *localcluster.Fleet, m *integri
 
 // waitInStep waits until the master has recorded every worker as in sync, and returns
 // the workers' states.
-func waitInStep(ctx context.Context, f *localcluster.Fleet) (inStep []filestate.NodeState, err error) {
+func waitInStep(ctx context.Context, f *localcluster.Cluster) (inStep []filestate.NodeState, err error) {
 	err = poll.Until(ctx, 50*time.Millisecond, func() (bool, error) {
 		all, err := f.States(ctx)
 		inStep = slices.DeleteFunc(all, func(n filestate.NodeState) bool {
@@ -197,7 +197,7 @@ func waitInStep(ctx context.Context, f *localcluster.Fleet) (inStep []filestate.
 }
 
 // idleRounds measures the CPU time of integrity checks that find no differences.
-func idleRounds(ctx context.Context, o Options, f *localcluster.Fleet, m *integritySamples) error {
+func idleRounds(ctx context.Context, o Options, f *localcluster.Cluster, m *integritySamples) error {
 	if err := poll.Sleep(ctx, cooldown); err != nil {
 		return err
 	}
@@ -228,7 +228,7 @@ const cooldown = 3 * time.Second
 
 // changes modifies one file at a time on the master and measures how long it takes to
 // reach each worker.
-func changes(ctx context.Context, o Options, f *localcluster.Fleet, m *integritySamples) error {
+func changes(ctx context.Context, o Options, f *localcluster.Cluster, m *integritySamples) error {
 	for i := range o.Changes {
 		took, err := changeFile(ctx, f, o.Tree.Path(i%o.Tree.Files), fmt.Appendf(nil, "changed %d\n", i))
 		if err != nil {
@@ -246,7 +246,7 @@ func changes(ctx context.Context, o Options, f *localcluster.Fleet, m *integrity
 }
 
 // changeFile saves a file on the master, and returns how long each worker takes to get it.
-func changeFile(ctx context.Context, f *localcluster.Fleet, path string, content []byte) ([]time.Duration, error) {
+func changeFile(ctx context.Context, f *localcluster.Cluster, path string, content []byte) ([]time.Duration, error) {
 	target := filepath.Join(f.Master().Home, path)
 	if err := os.WriteFile(target+".tmp", content, 0o660); err != nil {
 		return nil, err
@@ -281,13 +281,13 @@ func waitContent(ctx context.Context, path string, want []byte) error {
 	return nil
 }
 
-func peaks(_ context.Context, _ Options, f *localcluster.Fleet, m *integritySamples) error {
+func peaks(_ context.Context, _ Options, f *localcluster.Cluster, m *integritySamples) error {
 	master, worker, err := peaksOf(f)
 	m.masterPeak, m.workerPeak = max(m.masterPeak, master), max(m.workerPeak, worker)
 	return err
 }
 
-func eachUsage(f *localcluster.Fleet, each func(*localcluster.Node, localcluster.Usage)) error {
+func eachUsage(f *localcluster.Cluster, each func(*localcluster.Node, localcluster.Usage)) error {
 	for _, n := range f.Nodes() {
 		u, err := n.Usage()
 		if err != nil {

@@ -161,13 +161,13 @@ func (b *scaleBench) withCluster(ctx context.Context, o localcluster.Options, ru
 	o.Program, o.Dir = b.program, cmp.Or(o.Dir, b.dir)
 	// By default the first sync of all groups comes after 30 s, within a measurement.
 	o.ClusterJSON = `{"intervals": {"master": {"agent_group_start_delay": 1}}}`
-	return withFleet(ctx, o, func(ctx context.Context, f *localcluster.Fleet) error {
+	return withFleet(ctx, o, func(ctx context.Context, f *localcluster.Cluster) error {
 		for _, n := range f.Nodes() {
 			if err := dropEmptySections(filepath.Join(n.Home, layout.Settings)); err != nil {
 				return err
 			}
 		}
-		return run(ctx, &scaleCluster{scaleBench: b, Fleet: f})
+		return run(ctx, &scaleCluster{scaleBench: b, Cluster: f})
 	})
 }
 

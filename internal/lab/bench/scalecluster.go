@@ -21,7 +21,7 @@ import (
 // scaleCluster is a cluster that Scale measures.
 type scaleCluster struct {
 	*scaleBench
-	*localcluster.Fleet
+	*localcluster.Cluster
 	idle     cost // of the master while nothing changes
 	enrolled int  // number of attempts to enrol
 }

@@ -41,7 +41,7 @@ const (
 // scanBench is the state of one call of Vulnerabilities.
 type scanBench struct {
 	o       ScanOptions
-	cluster *localcluster.Fleet
+	cluster *localcluster.Cluster
 	call    fleetapi.Caller
 	report  ScanReport
 
@@ -58,7 +58,7 @@ func Vulnerabilities(ctx context.Context, o ScanOptions) (*ScanReport, error) {
 	return &b.report, withFleet(ctx, localcluster.Options{Workers: 1, Dir: o.Dir}, b.run)
 }
 
-func (b *scanBench) run(ctx context.Context, cluster *localcluster.Fleet) error {
+func (b *scanBench) run(ctx context.Context, cluster *localcluster.Cluster) error {
 	b.cluster = cluster
 	b.call = ctl.New(cluster.Master().Home).Fleet
 	for _, step := range []struct {

@@ -98,7 +98,7 @@ func (b *scanBench) measureLargeImport(ctx context.Context) error {
 	if err := large.write(ctx, path); err != nil {
 		return err
 	}
-	return withFleet(ctx, localcluster.Options{}, func(ctx context.Context, other *localcluster.Fleet) (err error) {
+	return withFleet(ctx, localcluster.Options{}, func(ctx context.Context, other *localcluster.Cluster) (err error) {
 		if err := other.Start(ctx, nil); err != nil {
 			return err
 		}

@@ -58,7 +58,7 @@ func seedAgents(ctx context.Context, agents int) func(*localcluster.Node) error 
 
 // withFleet creates a cluster, passes it to run without starting it, and then removes
 // it.
-func withFleet(ctx context.Context, o localcluster.Options, run func(context.Context, *localcluster.Fleet) error) error {
+func withFleet(ctx context.Context, o localcluster.Options, run func(context.Context, *localcluster.Cluster) error) error {
 	f, err := localcluster.New(ctx, o)
 	if err != nil {
 		return err

@@ -66,7 +66,7 @@ type Result struct {
 type show struct {
 	o      Options
 	out    *terminal.Screen
-	fleet  *localcluster.Fleet
+	fleet  *localcluster.Cluster
 	result Result
 	victim *liveAgent   // the agent of the attacked server
 	agents []*liveAgent // all agents

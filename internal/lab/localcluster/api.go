@@ -10,11 +10,11 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// APIUser is the administrator of a fleet's API.
+// APIUser is the administrator of a cluster's API.
 const APIUser = "wazuh"
 
 // APIPassword returns the random password of APIUser, or "" without Options.API.
-func (f *Fleet) APIPassword() string { return f.password }
+func (c *Cluster) APIPassword() string { return c.password }
 
 // APIURL returns the address of the node's API and page, without a trailing slash.
 func (n *Node) APIURL() string { return "https://" + loopback(n.APIPort) }
@@ -23,17 +23,17 @@ func (n *Node) APIURL() string { return "https://" + loopback(n.APIPort) }
 func (n *Node) APICertificate() string { return filepath.Join(n.Home, config.APITLSDir, "server.crt") }
 
 // createUsers gives the master its default users, if it serves the API.
-func (f *Fleet) createUsers(ctx context.Context) error {
-	if !f.options.API {
+func (c *Cluster) createUsers(ctx context.Context) error {
+	if !c.options.API {
 		return nil
 	}
 	hasher := password.New(password.Config{})
 	_, err := userdb.Create(ctx, userdb.Config{
-		Home: f.Master().Home,
+		Home: c.Master().Home,
 		NewPassword: func(ctx context.Context, user string) (first, hash string, err error) {
 			first = password.Random()
 			if user == APIUser {
-				f.password = first
+				c.password = first
 			}
 			hash, err = hasher.Hash(ctx, first)
 			return first, hash, err

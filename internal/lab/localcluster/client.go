@@ -62,8 +62,8 @@ func loopback(port int) string { return "127.0.0.1:" + strconv.Itoa(port) }
 
 // States returns the file sync state that the master has recorded for each node. It
 // fails until the master has created its database.
-func (f *Fleet) States(ctx context.Context) ([]filestate.NodeState, error) {
-	path := filepath.Join(f.Master().Home, layout.ClusterDB)
+func (c *Cluster) States(ctx context.Context) ([]filestate.NodeState, error) {
+	path := filepath.Join(c.Master().Home, layout.ClusterDB)
 	if _, err := os.Stat(path); err != nil {
 		return nil, err
 	}

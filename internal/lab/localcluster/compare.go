@@ -19,20 +19,20 @@ const compareInterval = 100 * time.Millisecond
 
 // WaitEqual waits until every node has the same synchronised files as the master, including
 // client.keys. It returns the number of files.
-func (f *Fleet) WaitEqual(ctx context.Context) (files int, err error) {
+func (c *Cluster) WaitEqual(ctx context.Context) (files int, err error) {
 	_ = poll.UntilTrue(ctx, compareInterval, func() bool { // on a timeout, err still says which node differs
-		files, err = f.compareFiles(context.WithoutCancel(ctx))
+		files, err = c.compareFiles(context.WithoutCancel(ctx))
 		return !errors.Is(err, ErrDiffers)
 	})
 	return files, err
 }
 
-func (f *Fleet) compareFiles(ctx context.Context) (files int, err error) {
-	master, err := f.Master().scanFiles(ctx)
+func (c *Cluster) compareFiles(ctx context.Context) (files int, err error) {
+	master, err := c.Master().scanFiles(ctx)
 	if err != nil {
 		return 0, err
 	}
-	for _, n := range f.Workers() {
+	for _, n := range c.Workers() {
 		worker, err := n.scanFiles(ctx)
 		if err != nil {
 			return 0, err

@@ -26,7 +26,7 @@ func (n *Node) ElectionAddress() string { return loopback(n.ElectionPort) }
 
 // Witness returns the witness node, or nil if Options.Witness isn't set. The witness serves
 // no agents, and its Home holds only its own state.
-func (f *Fleet) Witness() *Node { return f.witness }
+func (c *Cluster) Witness() *Node { return c.witness }
 
 func newMastersKey() config.Secret {
 	var key [32]byte
@@ -44,21 +44,21 @@ func masterEntries(nodes []*Node) (list []config.MasterEntry) {
 	return list
 }
 
-func (f *Fleet) makeWitness(n *Node, key config.Secret) error {
+func (c *Cluster) makeWitness(n *Node, key config.Secret) error {
 	if err := os.Mkdir(n.Home, 0o750); err != nil {
 		return fmt.Errorf("make the directory of the witness: %w", err)
 	}
-	f.add(n)
+	c.add(n)
 	return os.WriteFile(filepath.Join(n.Home, filepath.Base(layout.MastersKey)), []byte(key.Reveal()+"\n"), 0o600)
 }
 
 func (n *Node) witnessArguments() []string {
-	join := make([]string, n.fleet.options.Masters)
+	join := make([]string, n.cluster.options.Masters)
 	for i := range join {
-		join[i] = n.fleet.nodes[i].ElectionAddress()
+		join[i] = n.cluster.nodes[i].ElectionAddress()
 	}
 	return []string{
-		"witness", "--dir", n.Home, "--name", n.Name, "--cluster", n.fleet.clusterName(), "--metrics", n.Metrics,
+		"witness", "--dir", n.Home, "--name", n.Name, "--cluster", n.cluster.clusterName(), "--metrics", n.Metrics,
 		"--address", n.ElectionAddress(), "--listen", n.ElectionAddress(), "--join", strings.Join(join, ","),
 	}
 }
@@ -81,9 +81,9 @@ func (n *Node) Election(ctx context.Context) (failover.Report, error) {
 // WaitMaster waits until a node is the elected master and ready, and returns it. From then
 // on Master returns it too. It doesn't ask the nodes in except; use that to skip a frozen
 // node.
-func (f *Fleet) WaitMaster(ctx context.Context, except ...*Node) (master *Node, err error) {
+func (c *Cluster) WaitMaster(ctx context.Context, except ...*Node) (master *Node, err error) {
 	err = waitFor(ctx, "the election of a master", func() (err error) {
-		master, _, err = f.findMaster(ctx, except)
+		master, _, err = c.findMaster(ctx, except)
 		return err
 	})
 	return master, err
@@ -108,9 +108,9 @@ func waitFor(ctx context.Context, subject string, check func() error) error {
 
 // findMaster returns the ready master of the highest term and its status. If it finds none,
 // the error names the nodes that didn't answer, because one of them may be the master.
-func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, status replica.Status, err error) {
+func (c *Cluster) findMaster(ctx context.Context, except []*Node) (master *Node, status replica.Status, err error) {
 	notFound := errors.New("no node says that it is the master")
-	for _, n := range f.nodes {
+	for _, n := range c.nodes {
 		if n.PID() == 0 || slices.Contains(except, n) {
 			continue
 		}
@@ -127,17 +127,17 @@ func (f *Fleet) findMaster(ctx context.Context, except []*Node) (master *Node, s
 	if _, err := master.Get(ctx, "/readyz"); err != nil {
 		return nil, status, err
 	}
-	f.master.Store(master)
+	c.master.Store(master)
 	return master, status, nil
 }
 
 // WaitMembers is like WaitMaster, but also waits until the cluster is ready for a failover:
 // all master-eligible nodes and the witness are in contact with the master and are voters.
 // If there are only two members, they needn't both vote.
-func (f *Fleet) WaitMembers(ctx context.Context) error {
-	members := slices.DeleteFunc(slices.Clone(f.processes()), func(n *Node) bool { return !n.Eligible && n != f.witness })
+func (c *Cluster) WaitMembers(ctx context.Context) error {
+	members := slices.DeleteFunc(slices.Clone(c.processes()), func(n *Node) bool { return !n.Eligible && n != c.witness })
 	return waitFor(ctx, "the master-eligible nodes", func() error {
-		master, status, err := f.findMaster(ctx, nil)
+		master, status, err := c.findMaster(ctx, nil)
 		if err != nil {
 			return err
 		}

@@ -61,10 +61,10 @@ func (n *Node) runCommand(ctx context.Context, input string, args []string, run 
 
 // joinAll runs the master for as long as it takes to invite the other nodes and to let
 // them join.
-func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
-	master := f.Master()
-	if f.options.BeforeJoin != nil {
-		if err := f.options.BeforeJoin(master); err != nil {
+func (c *Cluster) joinAll(ctx context.Context, others []*Node) (err error) {
+	master := c.Master()
+	if c.options.BeforeJoin != nil {
+		if err := c.options.BeforeJoin(master); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,7 @@ func (f *Fleet) joinAll(ctx context.Context, others []*Node) (err error) {
 		if err := n.Join(ctx, master); err != nil {
 			return err
 		}
-		f.add(n)
+		c.add(n)
 	}
 	return nil
 }

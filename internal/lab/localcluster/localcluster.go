@@ -35,7 +35,7 @@ type Options struct {
 	// come first, and all nodes are then named node1, node2 and so on. With 0 there is no
 	// election, and the names are master, worker1, worker2 and so on.
 	Masters int
-	// Witness adds a witness to the master-eligible nodes; see Fleet.Witness.
+	// Witness adds a witness to the master-eligible nodes; see Cluster.Witness.
 	Witness bool
 	// Join makes all nodes but the first with "testudo join", so that each has its own
 	// identity and follows the master's settings. Otherwise they share a key. New then runs
@@ -72,8 +72,8 @@ type Options struct {
 	OnCallersThread bool
 }
 
-// Fleet is a cluster of local processes.
-type Fleet struct {
+// Cluster is a set of nodes that run as local processes.
+type Cluster struct {
 	options   Options
 	dir       string
 	temporary bool
@@ -89,34 +89,34 @@ type Fleet struct {
 
 // New creates the nodes' directories but leaves no node running. Nodes started later stop when
 // ctx ends. The caller must call Close.
-func New(ctx context.Context, o Options) (f *Fleet, err error) {
-	f = &Fleet{options: o, dir: o.Dir, program: o.Program, freePorts: func() {}}
-	f.life, f.end = context.WithCancel(ctx)
+func New(ctx context.Context, o Options) (c *Cluster, err error) {
+	c = &Cluster{options: o, dir: o.Dir, program: o.Program, freePorts: func() {}}
+	c.life, c.end = context.WithCancel(ctx)
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, f.Close())
+			err = errors.Join(err, c.Close())
 		}
 	}()
-	if f.program == "" {
-		if f.program, err = os.Executable(); err != nil {
-			return f, fmt.Errorf("find this program: %w", err)
+	if c.program == "" {
+		if c.program, err = os.Executable(); err != nil {
+			return c, fmt.Errorf("find this program: %w", err)
 		}
 	}
-	if f.dir == "" {
-		if f.dir, err = os.MkdirTemp(TempDir(), "testudo-"); err != nil {
-			return f, fmt.Errorf("make a directory for the homes: %w", err)
+	if c.dir == "" {
+		if c.dir, err = os.MkdirTemp(TempDir(), "testudo-"); err != nil {
+			return c, fmt.Errorf("make a directory for the homes: %w", err)
 		}
-		f.temporary = true
+		c.temporary = true
 	}
-	if err := f.makeHomes(ctx); err != nil {
-		return f, err
+	if err := c.makeHomes(ctx); err != nil {
+		return c, err
 	}
-	for _, n := range f.nodes {
-		if err := f.prepare(n); err != nil {
-			return f, fmt.Errorf("prepare the home of %s: %w", n.Name, err)
+	for _, n := range c.nodes {
+		if err := c.prepare(n); err != nil {
+			return c, fmt.Errorf("prepare the home of %s: %w", n.Name, err)
 		}
 	}
-	return f, nil
+	return c, nil
 }
 
 // maxTempDir is the maximum length of the temporary directory's path. With a longer
@@ -134,9 +134,9 @@ func TempDir() string {
 // portsPerNode is the number of ports that each Node has to itself.
 const portsPerNode = 5
 
-// plan returns the nodes of the fleet, followed by the witness if there is one.
-func (f *Fleet) plan() ([]*Node, error) {
-	o, count := f.options, f.options.Workers+1
+// plan returns the nodes of the cluster, followed by the witness if there is one.
+func (c *Cluster) plan() ([]*Node, error) {
+	o, count := c.options, c.options.Workers+1
 	if o.Masters > count || o.Witness && o.Masters == 0 {
 		return nil, fmt.Errorf("%d nodes can't have %d master-eligible ones and witness=%t", count, o.Masters, o.Witness)
 	}
@@ -147,13 +147,13 @@ func (f *Fleet) plan() ([]*Node, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.freePorts = release
+	c.freePorts = release
 	nodes := make([]*Node, count)
 	for i := range nodes {
 		own := ports[portsPerNode*i:]
 		n := &Node{
 			Name: fmt.Sprintf("worker%d", i), Role: "worker", Port: ports[0], ElectionPort: own[0], Eligible: i < o.Masters,
-			Metrics: loopback(own[1]), EnrolPort: own[2], AgentPort: own[3], fleet: f, program: f.program,
+			Metrics: loopback(own[1]), EnrolPort: own[2], AgentPort: own[3], cluster: c, program: c.program,
 		}
 		if o.API {
 			n.APIPort = own[4]
@@ -170,36 +170,36 @@ func (f *Fleet) plan() ([]*Node, error) {
 		if o.Publish != nil {
 			n.published = o.Publish(n)
 		}
-		n.Home, nodes[i] = filepath.Join(f.dir, n.Name), n
+		n.Home, nodes[i] = filepath.Join(c.dir, n.Name), n
 	}
 	return nodes, nil
 }
 
-func (f *Fleet) makeHomes(ctx context.Context) error {
-	nodes, err := f.plan()
+func (c *Cluster) makeHomes(ctx context.Context) error {
+	nodes, err := c.plan()
 	if err != nil {
 		return err
 	}
-	f.master.Store(nodes[0])
+	c.master.Store(nodes[0])
 	key, mastersKey := "", newMastersKey()
 	for i, n := range nodes {
 		if n.Role == roleWitness {
-			return f.makeWitness(n, mastersKey)
+			return c.makeWitness(n, mastersKey)
 		}
 		spec := home.Spec{
-			Role: n.Role, Name: n.Name, Cluster: f.clusterName(), Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
+			Role: n.Role, Name: n.Name, Cluster: c.clusterName(), Key: key, Port: n.Port, Bind: "127.0.0.1", Metrics: n.Metrics,
 			EnrolPort: n.EnrolPort, EnrolBind: "127.0.0.1", AgentPort: n.AgentPort, AgentBind: "127.0.0.1", APIPort: n.APIPort,
-			Ruleset: f.options.Ruleset,
+			Ruleset: c.options.Ruleset,
 		}
 		if i > 0 {
 			spec.Master = "127.0.0.1"
 		}
-		if n.Eligible && !f.options.Join { // other workers get the list of masters from the master
+		if n.Eligible && !c.options.Join { // other workers get the list of masters from the master
 			spec.Masters, spec.MastersKey = masterEntries(nodes), mastersKey
 		}
 		report, err := home.Init(n.Home, spec, false)
 		if len(report.Created) > 0 {
-			f.add(n) // even if Init failed, so that Close removes the partial installation
+			c.add(n) // even if Init failed, so that Close removes the partial installation
 		}
 		if err != nil {
 			return fmt.Errorf("make the home of %s: %w", n.Name, err)
@@ -208,62 +208,62 @@ func (f *Fleet) makeHomes(ctx context.Context) error {
 			continue
 		}
 		key = report.Key
-		if err := f.createUsers(ctx); err != nil {
+		if err := c.createUsers(ctx); err != nil {
 			return err
 		}
-		if f.options.Join {
-			return f.joinAll(ctx, nodes[1:])
+		if c.options.Join {
+			return c.joinAll(ctx, nodes[1:])
 		}
 	}
 	return nil
 }
 
 // add records a node or the witness whose directory exists.
-func (f *Fleet) add(n *Node) {
+func (c *Cluster) add(n *Node) {
 	if n.Role == roleWitness {
-		f.witness = n
+		c.witness = n
 	} else {
-		f.nodes = append(f.nodes, n)
+		c.nodes = append(c.nodes, n)
 	}
 }
 
-func (f *Fleet) prepare(n *Node) error {
-	if f.options.ClusterJSON != "" {
+func (c *Cluster) prepare(n *Node) error {
+	if c.options.ClusterJSON != "" {
 		path := filepath.Join(n.Home, "etc", "cluster.json")
-		if err := os.WriteFile(path, []byte(f.options.ClusterJSON), 0o640); err != nil {
+		if err := os.WriteFile(path, []byte(c.options.ClusterJSON), 0o640); err != nil {
 			return err
 		}
 	}
-	if f.options.Prepare != nil {
-		return f.options.Prepare(n)
+	if c.options.Prepare != nil {
+		return c.options.Prepare(n)
 	}
 	return nil
 }
 
-func (f *Fleet) clusterName() string { return cmp.Or(f.options.Cluster, "fleet") }
+func (c *Cluster) clusterName() string { return cmp.Or(c.options.Cluster, "fleet") }
 
 // Dir returns the directory in which the nodes are installed.
-func (f *Fleet) Dir() string { return f.dir }
+func (c *Cluster) Dir() string { return c.dir }
 
 // Nodes returns the initial master followed by the other nodes, in order. A witness isn't
 // among them.
-func (f *Fleet) Nodes() []*Node { return f.nodes }
+func (c *Cluster) Nodes() []*Node { return c.nodes }
 
 // Master returns the master that WaitMaster found last, or else the first node.
-func (f *Fleet) Master() *Node { return f.master.Load() }
+func (c *Cluster) Master() *Node { return c.master.Load() }
 
 // Workers returns all nodes except Master.
-func (f *Fleet) Workers() []*Node {
-	master := f.Master()
-	return slices.DeleteFunc(slices.Clone(f.nodes), func(n *Node) bool { return n == master })
+func (c *Cluster) Workers() []*Node {
+	master := c.Master()
+	return slices.DeleteFunc(slices.Clone(c.nodes), func(n *Node) bool { return n == master })
 }
 
 // processes returns the nodes and the witness.
-func (f *Fleet) processes() []*Node {
-	if f.witness == nil {
-		return f.nodes
+func (c *Cluster) processes() []*Node {
+	if c.witness == nil {
+		return c.nodes
 	}
-	return append(slices.Clone(f.nodes), f.witness)
+	return append(slices.Clone(c.nodes), c.witness)
 }
 
 // Homes returns the home directories of nodes.
@@ -279,15 +279,15 @@ func Homes(nodes []*Node) []string {
 // complete sync with the master. ready, if not nil, is called for each node as it becomes
 // ready, never concurrently. If Options.Masters > 0, Start also waits until the cluster is
 // ready for a failover (see WaitMembers).
-func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
-	for _, n := range f.processes() {
+func (c *Cluster) Start(ctx context.Context, ready func(n *Node)) error {
+	for _, n := range c.processes() {
 		if err := n.Start(); err != nil {
 			return err
 		}
 	}
 	var mu sync.Mutex
 	g, waiting := errgroup.WithContext(ctx)
-	for _, n := range f.nodes {
+	for _, n := range c.nodes {
 		g.Go(func() error {
 			err := n.WaitReady(waiting)
 			if err == nil && ready != nil {
@@ -298,30 +298,30 @@ func (f *Fleet) Start(ctx context.Context, ready func(n *Node)) error {
 			return err
 		})
 	}
-	if err := g.Wait(); err != nil || f.options.Masters == 0 {
+	if err := g.Wait(); err != nil || c.options.Masters == 0 {
 		return err
 	}
-	return f.WaitMembers(ctx)
+	return c.WaitMembers(ctx)
 }
 
 // Close stops all processes and waits for them. It then removes the nodes' directories,
 // unless Options.Keep is set.
-func (f *Fleet) Close() error {
-	f.end()
+func (c *Cluster) Close() error {
+	c.end()
 	var errs []error
-	for _, n := range f.processes() {
+	for _, n := range c.processes() {
 		if p := n.current(); p != nil {
 			<-p.ended
 		}
 	}
-	f.freePorts()
-	if f.options.Keep {
+	c.freePorts()
+	if c.options.Keep {
 		return nil
 	}
-	if f.temporary {
-		errs = append(errs, os.RemoveAll(f.dir))
+	if c.temporary {
+		errs = append(errs, os.RemoveAll(c.dir))
 	} else {
-		for _, n := range f.processes() {
+		for _, n := range c.processes() {
 			errs = append(errs, os.RemoveAll(n.Home), removeFile(n.OutputPath()))
 		}
 	}

@@ -69,8 +69,8 @@ func actAsNode(args []string) int {
 	return 0
 }
 
-// newTestFleet returns a fleet of fake nodes that all have the given behaviour.
-func newTestFleet(t *testing.T, o Options, behaviour string) *Fleet {
+// newTestCluster returns a cluster of fake nodes that all have the given behaviour.
+func newTestCluster(t *testing.T, o Options, behaviour string) *Cluster {
 	t.Helper()
 	prepare := o.Prepare
 	o.Prepare = func(n *Node) error {
@@ -94,10 +94,10 @@ func newTestFleet(t *testing.T, o Options, behaviour string) *Fleet {
 	return f
 }
 
-func TestFleet_StartsAndLeavesNothing(t *testing.T) {
+func TestCluster_StartsAndLeavesNothing(t *testing.T) {
 	t.Setenv("TESTUDO_HOME", "/elsewhere")
 	t.Setenv("NOTIFY_SOCKET", "/elsewhere")
-	f := newTestFleet(t, Options{Workers: 2, ClusterJSON: "{}", Flags: []string{"-d"}}, "")
+	f := newTestCluster(t, Options{Workers: 2, ClusterJSON: "{}", Flags: []string{"-d"}}, "")
 	var ready []string
 	if err := f.Start(t.Context(), func(n *Node) { ready = append(ready, n.Name) }); err != nil {
 		t.Fatal(err)
@@ -132,8 +132,8 @@ func TestFleet_StartsAndLeavesNothing(t *testing.T) {
 }
 
 // Each node has its own enrolment port on the loopback address.
-func TestFleet_EnrolmentPorts(t *testing.T) {
-	f := newTestFleet(t, Options{Workers: 2}, "")
+func TestCluster_EnrolmentPorts(t *testing.T) {
+	f := newTestCluster(t, Options{Workers: 2}, "")
 	seen := map[int]bool{f.Master().Port: true}
 	for _, n := range f.Nodes() {
 		c, problems := config.Load(config.LoadOptions{Home: n.Home})
@@ -147,7 +147,7 @@ func TestFleet_EnrolmentPorts(t *testing.T) {
 	}
 }
 
-func TestFleet_ProcessesEndWithTheContext(t *testing.T) {
+func TestCluster_ProcessesEndWithTheContext(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	ctx, cancel := context.WithCancel(t.Context())
 	f, err := New(ctx, Options{})
@@ -168,14 +168,14 @@ func TestFleet_ProcessesEndWithTheContext(t *testing.T) {
 	}
 }
 
-func TestFleet_GivenDirectory(t *testing.T) {
+func TestCluster_GivenDirectory(t *testing.T) {
 	dir := t.TempDir()
 	other := filepath.Join(dir, "other")
 	if err := os.WriteFile(other, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, keep := range []bool{true, false} {
-		f := newTestFleet(t, Options{Dir: dir, Keep: keep, Workers: 1}, "")
+		f := newTestCluster(t, Options{Dir: dir, Keep: keep, Workers: 1}, "")
 		if err := f.Start(t.Context(), nil); err != nil {
 			t.Fatal(err)
 		}
@@ -208,7 +208,7 @@ func TestFleet_GivenDirectory(t *testing.T) {
 }
 
 func TestNode_KillAndReturn(t *testing.T) {
-	f := newTestFleet(t, Options{}, "")
+	f := newTestCluster(t, Options{}, "")
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -250,7 +250,7 @@ func TestNode_KillAndReturn(t *testing.T) {
 }
 
 func TestNode_EndsInsteadOfBecomingReady(t *testing.T) {
-	f := newTestFleet(t, Options{Workers: 1}, "ends")
+	f := newTestCluster(t, Options{Workers: 1}, "ends")
 	err := f.Start(t.Context(), nil)
 	if !errors.Is(err, ErrEnded) || !strings.Contains(err.Error(), "exit status 3") || !strings.Contains(err.Error(), "the port is taken") {
 		t.Errorf("got %v", err)
@@ -258,7 +258,7 @@ func TestNode_EndsInsteadOfBecomingReady(t *testing.T) {
 }
 
 func TestNode_NeverReady(t *testing.T) {
-	f := newTestFleet(t, Options{}, "never ready")
+	f := newTestCluster(t, Options{}, "never ready")
 	if err := f.Master().Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -270,7 +270,7 @@ func TestNode_NeverReady(t *testing.T) {
 }
 
 func TestNode_StopKillsAfterTimeout(t *testing.T) {
-	f := newTestFleet(t, Options{}, "does not stop")
+	f := newTestCluster(t, Options{}, "does not stop")
 	n := f.Master()
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
@@ -286,7 +286,7 @@ func TestNode_StopKillsAfterTimeout(t *testing.T) {
 }
 
 func TestNode_GetFailsOnErrorStatus(t *testing.T) {
-	f := newTestFleet(t, Options{}, "")
+	f := newTestCluster(t, Options{}, "")
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
@@ -296,7 +296,7 @@ func TestNode_GetFailsOnErrorStatus(t *testing.T) {
 }
 
 func TestFindMaster_NamesTheNodesThatDontAnswer(t *testing.T) {
-	f := newTestFleet(t, Options{}, "") // the fake has no /status
+	f := newTestCluster(t, Options{}, "") // the fake has no /status
 	if err := f.Start(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ const (
 	tailBytes = 2 << 10
 )
 
-// Node is one node of a fleet. Its methods may be called from any goroutine.
+// Node is one node of a cluster. Its methods may be called from any goroutine.
 type Node struct {
 	Name    string
 	Role    string // as configured: "master", "worker" or "witness"
@@ -48,7 +48,7 @@ type Node struct {
 	Eligible     bool // the node is master-eligible (see Options.Masters)
 	ElectionPort int  // the port for elections, if the node is or later becomes master-eligible
 
-	fleet     *Fleet
+	cluster   *Cluster
 	published string // the result of Options.Publish
 
 	mu      sync.Mutex
@@ -70,7 +70,7 @@ func (n *Node) Start() error {
 	if n.last != nil && !n.last.hasExited() {
 		return fmt.Errorf("start %s: %w", n.Name, ErrRunning)
 	}
-	if err := n.fleet.life.Err(); err != nil {
+	if err := n.cluster.life.Err(); err != nil {
 		return fmt.Errorf("start %s: %w", n.Name, err)
 	}
 	output, err := os.OpenFile(n.OutputPath(), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
@@ -80,7 +80,7 @@ func (n *Node) Start() error {
 	defer output.Close() // the child has its own descriptor
 	p := &process{cmd: n.command(output), ended: make(chan struct{})}
 	start := p.startOnOwnThread
-	if n.fleet.options.OnCallersThread {
+	if n.cluster.options.OnCallersThread {
 		start = p.start
 	}
 	if err := start(); err != nil {
@@ -94,7 +94,7 @@ func (p *process) start() error {
 	if err := p.cmd.Start(); err != nil {
 		return err
 	}
-	go func() { // Fleet.Close waits for this goroutine
+	go func() { // Cluster.Close waits for this goroutine
 		defer close(p.ended)
 		p.err = p.cmd.Wait()
 	}()
@@ -125,14 +125,14 @@ func (n *Node) SetProgram(path string) {
 }
 
 func (n *Node) command(output *os.File) *exec.Cmd {
-	args := append([]string{"node", "--home", n.Home, "-r", "-q"}, n.fleet.options.Flags...)
-	if n.Role == roleWitness && !n.fleet.options.Join {
+	args := append([]string{"node", "--home", n.Home, "-r", "-q"}, n.cluster.options.Flags...)
+	if n.Role == roleWitness && !n.cluster.options.Join {
 		args = n.witnessArguments()
 	}
-	cmd := exec.CommandContext(n.fleet.life, n.program, args...) //nolint:gosec // this very program
+	cmd := exec.CommandContext(n.cluster.life, n.program, args...) //nolint:gosec // this very program
 	cmd.Args[0] = "testudo"
 	cmd.Dir = n.Home
-	cmd.Env = append(environment(), n.fleet.options.Env...)
+	cmd.Env = append(environment(), n.cluster.options.Env...)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = attributes()
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
@@ -155,7 +155,7 @@ func environment() []string {
 }
 
 // OutputPath returns the file with the standard output and error of all of the node's runs.
-func (n *Node) OutputPath() string { return filepath.Join(n.fleet.dir, n.Name+".out") }
+func (n *Node) OutputPath() string { return filepath.Join(n.cluster.dir, n.Name+".out") }
 
 func (n *Node) current() *process {
 	n.mu.Lock()

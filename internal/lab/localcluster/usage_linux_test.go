@@ -13,7 +13,7 @@ import (
 )
 
 func TestUsage_RunningAndExited(t *testing.T) {
-	f := newTestFleet(t, Options{}, "")
+	f := newTestCluster(t, Options{}, "")
 	n := f.Master()
 	if _, err := n.Usage(); !errors.Is(err, ErrNotRunning) {
 		t.Errorf("before the first start: %v", err)
@@ -65,7 +65,7 @@ func TestCPUOf_IsExact(t *testing.T) {
 }
 
 func TestStart_NodeOutlivesTheCallersThread(t *testing.T) {
-	n := newTestFleet(t, Options{}, "").Master()
+	n := newTestCluster(t, Options{}, "").Master()
 	threads := make(chan int)
 	go func() {
 		osthread.Claim()

@@ -25,7 +25,7 @@ import (
 const fastIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 
 // NewCluster installs a master and its workers without starting them.
-func NewCluster(t *testing.T, o localcluster.Options) *localcluster.Fleet {
+func NewCluster(t *testing.T, o localcluster.Options) *localcluster.Cluster {
 	t.Helper()
 	if o.ClusterJSON == "" {
 		o.ClusterJSON = fastIntervals
@@ -64,7 +64,7 @@ func checkNoCrash(t *testing.T, n *localcluster.Node) {
 }
 
 // StartCluster starts a cluster and waits until all nodes are ready.
-func StartCluster(t *testing.T, o localcluster.Options) *localcluster.Fleet {
+func StartCluster(t *testing.T, o localcluster.Options) *localcluster.Cluster {
 	t.Helper()
 	f := NewCluster(t, o)
 	Start(t, f)
@@ -72,7 +72,7 @@ func StartCluster(t *testing.T, o localcluster.Options) *localcluster.Fleet {
 }
 
 // StartWithRules is like StartCluster, but always with the whole ruleset. Agents' logins need it.
-func StartWithRules(t *testing.T, o localcluster.Options) *localcluster.Fleet {
+func StartWithRules(t *testing.T, o localcluster.Options) *localcluster.Cluster {
 	t.Helper()
 	o.Ruleset = WholeRuleset
 	return StartCluster(t, o)
@@ -82,7 +82,7 @@ func StartWithRules(t *testing.T, o localcluster.Options) *localcluster.Fleet {
 func WholeRuleset(string) bool { return true }
 
 // Start starts the nodes of a new cluster, and waits until all are ready.
-func Start(t *testing.T, f *localcluster.Fleet) {
+func Start(t *testing.T, f *localcluster.Cluster) {
 	t.Helper()
 	if err := f.Start(Within(t, time.Minute), nil); err != nil {
 		for _, n := range f.Nodes() {
@@ -109,7 +109,7 @@ func Tree(t *testing.T, n *localcluster.Node) *manifest.Manifest {
 
 // WaitEqual waits until the master has merged its groups' files, and each worker has all of the
 // master's files.
-func WaitEqual(t *testing.T, f *localcluster.Fleet, limit time.Duration) {
+func WaitEqual(t *testing.T, f *localcluster.Cluster, limit time.Duration) {
 	t.Helper()
 	check.Within(t, limit, func() string { return cmp.Or(unmerged(t, f.Master()), Differences(t, f)) })
 }
@@ -140,7 +140,7 @@ func (noMultigroups) DistinctGroups(context.Context, string) ([]byte, bool, erro
 }
 
 // Differences describes how the files of a worker differ from the master's, or returns "".
-func Differences(t *testing.T, f *localcluster.Fleet) string {
+func Differences(t *testing.T, f *localcluster.Cluster) string {
 	t.Helper()
 	want := Tree(t, f.Master())
 	for _, w := range f.Workers() {
@@ -153,7 +153,7 @@ func Differences(t *testing.T, f *localcluster.Fleet) string {
 }
 
 // ElectedMaster waits for a master other than the given nodes.
-func ElectedMaster(t *testing.T, f *localcluster.Fleet, except ...*localcluster.Node) *localcluster.Node {
+func ElectedMaster(t *testing.T, f *localcluster.Cluster, except ...*localcluster.Node) *localcluster.Node {
 	t.Helper()
 	master, err := f.WaitMaster(Within(t, time.Minute), except...)
 	check.Must(t, err)
