@@ -37,13 +37,14 @@ func elect(w *world, silent ...string) {
 
 func loseWorker(w *world) {
 	w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", Address: "192.0.2.3", State: health.Gone, Since: hourAgo()}
+	w.findings[2] = nil
 }
 
 // lagBehind marks all of mgr-03's files as out of date since the given time.
 func lagBehind(w *world, since time.Time) {
 	n := &w.cluster.Nodes[2]
 	n.InStep, n.BehindSince, n.FilesBehind = false, since, len(w.files.List)
-	n.Findings = []health.Finding{health.Declared(health.FilesBehind, health.Finding{Text: "Its files differ.", Since: &since})}
+	w.findings[2] = []health.Finding{health.Declared(health.FilesBehind, health.Finding{Text: "Its files differ.", Since: &since})}
 	for i := range w.files.List {
 		w.files.List[i].Behind = []clusterview.Lag{{Node: n.Name, Since: since}}
 	}
@@ -152,7 +153,7 @@ var clusterStates = []struct {
 		"/":                  {"20 things need attention", "8 more things to do", "!Problem 19"},
 		"/page/nodes/mgr-02": {"Problem 19"},
 	}},
-	{"a worker is silent", func(w *world) { w.cluster.Nodes[2].Silent, w.cluster.Nodes[2].Vitals = true, nil }, map[string][]string{
+	{"a worker is silent", func(w *world) { w.silent, w.cluster.Nodes[2].Vitals = "mgr-03", nil }, map[string][]string{
 		"/":                  {"mgr-03 doesn’t answer", "mgr-03 Worker Doesn’t answer 1,200 no data", "!more things"},
 		"/page/nodes/mgr-03": {"mgr-03 is connected, but doesn’t answer."},
 	}},
@@ -163,8 +164,9 @@ var clusterStates = []struct {
 		"/page/rules":        {"the same on all connected nodes", "Behind on mgr-03 That node is down."},
 	}},
 	{"peers are refused", func(w *world) {
-		w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", State: health.Refused, Since: hourAgo(), Findings: []health.Finding{{Text: "Wrong cluster."}}}
-		w.cluster.Strangers = []health.Finding{{Severity: health.Warning, Kind: health.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
+		w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", State: health.Refused, Since: hourAgo()}
+		w.findings[2] = []health.Finding{{Text: "Wrong cluster."}}
+		w.findings[0] = []health.Finding{{Severity: health.Warning, Kind: health.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
 	}, map[string][]string{
 		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can't join the cluster It has a different cluster key. Set the key."},
 		"/page/nodes/mgr-03": {"mgr-03 is refused by the master."},
@@ -243,7 +245,8 @@ func TestViews_EscapeHostileTexts(t *testing.T) {
 	lagBehind(w, hourAgo())
 	breakFile(w, 1, hostile, hostile)
 	w.files.List[0].Behind[0].Reason = hostile
-	w.cluster.Nodes[1] = clusterview.Node{Name: hostile, Address: hostile, State: health.Refused, Findings: []health.Finding{{Text: hostile}}}
+	w.cluster.Nodes[1] = clusterview.Node{Name: hostile, Address: hostile, State: health.Refused}
+	w.findings[1] = []health.Finding{{Text: hostile}}
 	w.cluster.Nodes[2].Vitals.Version = hostile
 	w.cluster.Nodes[2].Vitals.Destinations = forward.Statuses{{Name: hostile, LastError: hostile, Fallbacks: map[string]uint64{hostile: 1}}}
 	w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Detail: hostile, Remedy: "run 'testudo <img src=x>'"}}

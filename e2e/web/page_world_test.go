@@ -47,6 +47,8 @@ type world struct {
 	issued      int
 	authErr     error // returned for every password and token
 	cluster     clusterview.Cluster
+	findings    [3][]health.Finding // of each node's report
+	silent      string              // the node that is connected, but doesn't answer
 	files       clusterview.Files
 	log         []string
 	groups      []string
@@ -190,19 +192,16 @@ func (w *world) Do(_ context.Context, who auth.Identity, method, target string, 
 func (w *world) Cluster(context.Context) (*clusterview.Cluster, error) {
 	w.change(func() { w.calls["Cluster"]++ })
 	c := w.cluster
-	for _, n := range c.Nodes {
+	for i, n := range c.Nodes {
 		r := health.Report{
 			Node:    n.Name,
 			ToldBy:  "mgr-01",
 			At:      time.Now(),
 			State:   n.State,
-			Silent:  n.Silent,
+			Silent:  n.Name == w.silent,
 			Checked: n.Vitals != nil,
 		}
-		r.Findings = slices.Clone(n.Findings)
-		if n.Master {
-			r.Findings = append(r.Findings, c.Strangers...)
-		}
+		r.Findings = slices.Clone(w.findings[i])
 		if n.Vitals != nil {
 			r.Findings = append(r.Findings, n.Vitals.Election.Findings()...)
 			for _, condition := range n.Vitals.Conditions {

@@ -105,7 +105,7 @@ func (c *cluster) task(p health.Problem) task {
 }
 
 func plainTask(p health.Problem) task {
-	title := cmp.Or(p.Title, "A node needs attention") // older nodes send no titles
+	title := cmp.Or(p.Title, "A node needs attention") // a problem without a declaration has no title
 	t := task{Tone: warn, Title: title, Text: []string{sentence(p.Detail())}}
 	if p.Severity == health.Critical {
 		t.Tone = bad

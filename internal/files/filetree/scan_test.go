@@ -98,7 +98,7 @@ func TestScan_Changes(t *testing.T) {
 		files  string
 		hashed int
 		same   bool // expect the same *Manifest pointer as from the previous scan
-		sum    bool // expect the same Manifest.Sum as from the previous scan
+		sum    bool // expect the same Manifest.Fingerprint as from the previous scan
 	}{
 		{"content", func() { h.write("etc/rules/a", "11") }, "a dir/b dir/c", 1, false, false},
 		{"touched", func() { check.Must(h.t, os.Chtimes(h.path("etc/rules/a"), stamp, stamp)) }, "a dir/b dir/c", 1, false, true},
@@ -141,7 +141,7 @@ func TestScan_Changes(t *testing.T) {
 			if same := s.Manifest == before.Manifest; same != step.same {
 				t.Errorf("same manifest: %v", same)
 			}
-			if same := s.Manifest.Sum() == before.Manifest.Sum(); same != step.sum {
+			if same := s.Manifest.Fingerprint() == before.Manifest.Fingerprint(); same != step.sum {
 				t.Errorf("same sum: %v", same)
 			}
 		})

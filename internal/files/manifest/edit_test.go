@@ -33,14 +33,14 @@ func TestWith_EqualsNew(t *testing.T) {
 			before, flatBefore := m, flat
 			m = m.With(edits)
 			flat, _ = New(slices.Collect(maps.Values(want)))
-			if !slices.Equal(m.Entries(), flat.Entries()) || m.Len() != len(want) || m.Sum() != flat.Sum() || m.Fingerprint() != flat.Fingerprint() {
+			if !slices.Equal(m.Entries(), flat.Entries()) || m.Len() != len(want) || m.Fingerprint() != flat.Fingerprint() {
 				t.Fatalf("%d entries differ from the %d expected", m.Len(), len(want))
 			}
 			d := Compare(m, before)
 			if !reflect.DeepEqual(d, Compare(flat, flatBefore)) || d.Empty() != (m.Fingerprint() == before.Fingerprint()) {
 				t.Fatalf("wrong difference of %d files", d.Len())
 			}
-			if flat.Rebase(before).Sum() != m.Sum() {
+			if flat.Rebase(before).Fingerprint() != m.Fingerprint() {
 				t.Fatal("Rebase has changed the content")
 			}
 			for path, e := range edits {

@@ -112,7 +112,7 @@ func FuzzRead(f *testing.F) {
 			t.Fatal(err)
 		}
 		back, err := Read(&b, Limits{})
-		if err != nil || back.Sum() != whole.Sum() {
+		if err != nil || back.Fingerprint() != whole.Fingerprint() {
 			t.Fatalf("not the same after writing: %v", err)
 		}
 	})

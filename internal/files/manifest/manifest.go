@@ -53,7 +53,6 @@ type Manifest struct {
 	chunks      []*chunk
 	len         int
 	entries     func() []Entry
-	sum         func() Digest
 	fingerprint func() Digest
 }
 
@@ -82,7 +81,7 @@ func fromChunks(chunks []*chunk) *Manifest {
 		m.len += len(c.entries)
 	}
 	m.entries = sync.OnceValue(func() []Entry { return flatten(chunks) })
-	m.sum, m.fingerprint = sync.OnceValue(m.computeSum), sync.OnceValue(m.computeFingerprint)
+	m.fingerprint = sync.OnceValue(m.computeFingerprint)
 	return m
 }
 
@@ -118,23 +117,10 @@ func (m *Manifest) Lookup(path string) (Entry, bool) {
 	return Entry{}, false
 }
 
-// Sum returns a digest of the whole tree. It covers each entry's path, item key and
-// digest, but not its modification time or size. Trees with equal sums need no
-// synchronisation. The first call reads all entries, so use Fingerprint unless a peer
-// requires the sum.
-func (m *Manifest) Sum() Digest { return m.sum() }
-
-func (m *Manifest) computeSum() Digest {
-	h := NewHasher()
-	buf := make([]byte, 0, 512)
-	for e := range m.WithPrefix("") {
-		_, _ = h.Write(e.appendIdentity(buf))
-	}
-	return h.Digest()
-}
-
-// Fingerprint identifies the same content as Sum. It adds up the hashes of the entries, so
-// after a change only the changed chunks are read.
+// Fingerprint returns a digest of the whole tree. It covers each entry's path, item key and
+// digest, but not its modification time or size. Trees with equal fingerprints need no
+// synchronisation. It adds up the hashes of the entries, so after a change only the changed
+// chunks are read.
 func (m *Manifest) Fingerprint() Digest { return m.fingerprint() }
 
 func (m *Manifest) computeFingerprint() (total Digest) {
@@ -144,7 +130,7 @@ func (m *Manifest) computeFingerprint() (total Digest) {
 	return total
 }
 
-// appendIdentity appends the fields that Sum and Fingerprint cover.
+// appendIdentity appends the fields that Fingerprint covers.
 func (e *Entry) appendIdentity(b []byte) []byte {
 	b = append(binary.AppendUvarint(b, uint64(len(e.Path))), e.Path...)
 	b = append(binary.AppendUvarint(b, uint64(len(e.ItemKey))), e.ItemKey...)

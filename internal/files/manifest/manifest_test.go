@@ -75,11 +75,11 @@ func TestManifest_SumIsOverPathKeyAndDigest(t *testing.T) {
 		"one less":          {mustNew(t, file("a", "1")), false},
 	}
 	for name, c := range cases {
-		if (c.m.Sum() == base.Sum()) != c.same {
+		if (c.m.Fingerprint() == base.Fingerprint()) != c.same {
 			t.Errorf("%s: same sum = %v", name, !c.same)
 		}
 	}
-	if Empty().Sum() != mustNew(t).Sum() || Empty().Len() != 0 {
+	if Empty().Fingerprint() != mustNew(t).Fingerprint() || Empty().Len() != 0 {
 		t.Error("empty manifests differ")
 	}
 }
@@ -195,7 +195,7 @@ func TestCompare_DifferenceLeadsToTheMaster(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if result.Sum() != master.Sum() || !Compare(master, result).Empty() {
+		if result.Fingerprint() != master.Fingerprint() || !Compare(master, result).Empty() {
 			t.Fatal("the trees differ afterwards")
 		}
 	})
@@ -259,14 +259,6 @@ func BenchmarkCompare10k(b *testing.B) {
 		if d := Compare(m, w); len(d.Shared) != 10 {
 			b.Fatal(len(d.Shared))
 		}
-	}
-}
-
-func BenchmarkSum10k(b *testing.B) {
-	m := mustNew(b, manyEntries(10000)...)
-	b.ReportAllocs()
-	for b.Loop() {
-		m.computeSum()
 	}
 }
 

@@ -32,7 +32,7 @@ func (f *Function) fits(r *Request) bool {
 // The result is r itself if nothing has to change.
 func (l *link) inPeerDialect(r *Request) (*Request, *errcode.Error) {
 	if l.s.PeerIsTestudo() {
-		return withAsyncOf(wazuhversion.Baseline, r), nil // older Testudo versions accept only the baseline release's "is_async" value
+		return r, nil
 	}
 	if refusal := l.refuseMasks(r); refusal != nil {
 		return nil, refusal

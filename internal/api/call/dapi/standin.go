@@ -32,7 +32,7 @@ func (e *engine) whyAlone(r *Request, token string) string {
 	case l == nil:
 		return "it isn't connected to the master"
 	case !l.s.PeerHas(f.Feature):
-		return "the master runs Wazuh or an earlier Testudo"
+		return "the master runs Wazuh"
 	case token == "" && l.s.PeerHas(session.FeatureGuarded):
 		return "a joined worker needs a login; ask on the master, or use --url"
 	}

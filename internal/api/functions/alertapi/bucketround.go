@@ -216,7 +216,7 @@ func (r *round) askBucket(ctx context.Context) {
 	case b.err != nil:
 		b.err = sentence(r.bucket.Reader + " can’t search the bucket. " + b.err.Error())
 	case b.Done && b.Bucket == nil:
-		b.err = sentence(r.bucket.Reader + " runs an earlier Testudo, which can’t search the bucket.")
+		b.err = sentence(r.bucket.Reader + " has answered without searching the bucket.")
 	case b.Done && b.Bucket.Failure != "":
 		b.err = sentence(b.Bucket.Failure)
 	}
@@ -336,7 +336,7 @@ func (b *bucketPart) describe(found *Result, kind string) {
 	}
 	for _, node := range b.needing {
 		if held, hasAnswered := b.request.Held[node]; hasAnswered && held == nil {
-			note := "The bucket isn’t searched for " + node + ", which has no bucket in its settings or runs an earlier Testudo."
+			note := "The bucket isn’t searched for " + node + ", which has no bucket in its settings."
 			found.Notes = append(found.Notes, note)
 		}
 	}

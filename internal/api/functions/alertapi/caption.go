@@ -53,11 +53,8 @@ func (g *Group) Title() string {
 // addCaption narrows the caption to another node's part of the group, before that is counted.
 func (g *Group) addCaption(other *Group) {
 	caption := other.Caption
-	switch {
-	case other.Count == 1:
+	if other.Count == 1 {
 		caption = other.Latest.Caption()
-	case caption == Caption{}: // an older node sends none
-		caption.Description = asExample(other.Latest.Description, other.Count)
 	}
 	if g.Count > 0 {
 		caption = caption.Common(g.Caption)

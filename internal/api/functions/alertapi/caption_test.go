@@ -71,14 +71,6 @@ func TestOpenSearch_CaptionFitsEveryAlert(t *testing.T) {
 	wantCaptions(t, w.world, want)
 }
 
-func TestGroups_CaptionOfAnOlderNode(t *testing.T) {
-	var g Group
-	g.add(&Group{Count: 2, Latest: Row{Description: "root came from 2001:db8::7.", Hint: "from 2001:db8::7"}})
-	if g.Caption != (Caption{Description: "e.g. root came from …"}) {
-		t.Errorf("got %q", g.Caption)
-	}
-}
-
 func TestTitles_AreReadable(t *testing.T) {
 	const down = "a: The node is down"
 	for other, want := range map[string]string{

@@ -249,7 +249,7 @@ func (c *Cluster) Alert(ctx context.Context, who User, node string, at Position)
 	if !at.refersTo(a) && known.Bucket != nil && node != "" {
 		a, bucketErr = ask[*Alert](ctx, c, who, known.Bucket.reader(), alertFunction, "position", place{at, node})
 	}
-	if !at.refersTo(a) { // an older node ignores the check
+	if !at.refersTo(a) {
 		return nil, cmp.Or(err, bucketErr, ErrNoAlert)
 	}
 	a.Node = node
@@ -326,9 +326,7 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	case a.Err.Code == errcode.NotConnected:
 		return none, sentence("This node isn’t connected to it.")
 	case strings.Contains(a.Err.Error(), r.Function.Key()+" is not there"):
-		return none, sentence("It runs an earlier Testudo, which lacks this search. Upgrade it, or open its own page.")
-	case a.Err.Code == errcode.NotForWorkers && !strings.Contains(a.Err.Error(), errcode.OrLogIn):
-		return none, sentence("The master runs an earlier Testudo, which doesn’t pass this search on. Upgrade the master, or open its page.")
+		return none, errOutdated
 	default:
 		return none, sentence("It answers: " + a.Err.Error())
 	}

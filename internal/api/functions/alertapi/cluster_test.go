@@ -65,7 +65,7 @@ func TestMissingNodesAreNamed(t *testing.T) {
 		r := w.find(admin, "", 2, "")
 		wantNames(t, r, "a2 a1")
 		for _, page := range []*Result{r, w.find(admin, "", 2, r.Older)} {
-			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time", "stale: It runs an earlier Testudo"} {
+			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time", "stale: It runs a Testudo release before 0.4"} {
 				if len(page.Gaps) != 5 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
 					t.Fatalf("the gaps %+v lack %q", page.Gaps, want)
 				}
@@ -168,30 +168,6 @@ func TestBadQueries(t *testing.T) {
 		if _, err := w.Follow(t.Context(), admin, Query{}, cursor); !errors.Is(err, ErrCursor) {
 			t.Errorf("following from %q gives %v", cursor, err)
 		}
-	}
-}
-
-func TestOlderNodesCanStillSearch(t *testing.T) {
-	w := newWorld(t, "master")
-	w.nodes[0].raise(daysAgo(0),
-		testAlert{name: "a", level: 7, agent: 1, log: "Failed password"}, testAlert{name: "b", age: time.Minute, level: 7, agent: 1, log: "Failed password"},
-		testAlert{name: "low", level: 3, agent: 1, log: "Failed password"}, testAlert{name: "other", level: 7, agent: 2, log: "Failed password"},
-		testAlert{name: "excluded", level: 7, agent: 1, log: "Failed password", data: `{"srcip":"192.0.2.7"}`},
-	)
-	request := map[string]any{
-		"level": 7, "group": "odd", "text": "ed pass", "fields": []any{map[string]any{"name": "data.srcip", "value": "192.0.2.7", "not": true}},
-		"span": time.Hour, "step": time.Minute, "rows": 1, "now": time.Now(),
-	}
-	for _, want := range []string{"b 2 1 61", "a 1 0 61"} { // in the order of the file
-		r, err := ask[struct {
-			reply
-			Next Position
-		}](t.Context(), w.Cluster, admin, w.nodes[0].Node, searchFunction, "request", request)
-		check.Must(t, err)
-		if got := fmt.Sprint(r.Rows[0].Description, " ", r.Counts.Medium, r.AnyLevel.Low, len(r.Bars)); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-		request["before"] = r.Next
 	}
 }
 

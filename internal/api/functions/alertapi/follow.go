@@ -70,7 +70,7 @@ type followReply struct {
 
 	HasFormers bool `json:"has_formers,omitempty"` // as in reply
 
-	Withholds bool `json:"withholds"` // false from an older node; see withholdold.go
+	Withholds bool `json:"withholds"` // always true; see errOutdated
 }
 
 // Follow returns the alerts that the nodes have written since the call that returned cursor.

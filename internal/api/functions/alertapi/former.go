@@ -91,7 +91,7 @@ func (j *job) findOlderFormers(ctx context.Context) {
 	f := j.scan.filter
 	first, _ := f.period()
 	floor := j.scan.floor.Load()
-	isFirstPage := j.tally.cursor == nil && j.tally.before == nil
+	isFirstPage := j.tally.cursor == nil
 	if floor == first || !isFirstPage || !f.seeksFormers() {
 		return
 	}

@@ -14,7 +14,6 @@ const (
 	module         = "testudo.alerts"
 	findFunction   = "find"
 	followFunction = "follow"
-	searchFunction = "search" // see legacy.go
 	alertFunction  = "get_alert"
 	nodesFunction  = "get_nodes"
 
@@ -41,7 +40,7 @@ type answer[T any] struct {
 	Data T `json:"data"`
 }
 
-// roster is the result of nodesFunction. An older master sends no losses.
+// roster is the result of nodesFunction.
 type roster struct {
 	Nodes  []Node `json:"data"`
 	Losses []Loss `json:"losses,omitempty"`
@@ -64,7 +63,6 @@ func (f Functions) Functions() []dapi.Function {
 	return []dapi.Function{
 		dapi.Typed(dapi.Function{Module: module, Name: findFunction, Type: dapi.DistributedMaster, Needs: needs}, f.find),
 		dapi.Typed(dapi.Function{Module: module, Name: followFunction, Type: dapi.DistributedMaster, Needs: needs}, f.follow),
-		dapi.Typed(dapi.Function{Module: module, Name: searchFunction, Type: dapi.DistributedMaster, Needs: needs}, f.search),
 		dapi.Typed(dapi.Function{Module: module, Name: alertFunction, Type: dapi.DistributedMaster, Needs: needs}, f.alert),
 		dapi.Typed(dapi.Function{Module: module, Name: nodesFunction, Type: dapi.LocalMaster}, f.nodes),
 	}

@@ -127,14 +127,14 @@ func (q *Query) withinGroups() (text string, named []string) {
 	return text, named
 }
 
-const noMarks = " runs an earlier Testudo, or can’t get the inbox from the master."
+const noMarks = " can’t get the inbox from the master."
 
 // checkMarks refuses the reply of a node that has ignored the request's state, unless its alerts can
 // count as open.
-func (r *request) checkMarks(found reply, err error) (reply, error) {
+func (r *request) checkMarks(found reply) (reply, error) {
 	switch {
-	case err != nil || found.HasMarks || !r.needsMarks():
-		return found, err
+	case found.HasMarks || !r.needsMarks():
+		return found, nil
 	case found.Done:
 		return reply{}, sentence("It" + noMarks)
 	}

@@ -201,11 +201,11 @@ func TestInbox_SaysWhatItDoesntKnow(t *testing.T) {
 		t.Error("without an inbox, the closed alerts are known")
 	}
 	w.useInbox()
-	w.nodes[1].inbox.Store(nil) // like an earlier release
+	w.nodes[1].inbox.Store(nil)
 	r := w.wantState(inbox.Open, "x")
-	wantNote(t, r, "b runs an earlier Testudo")
+	wantNote(t, r, "b can’t get the inbox")
 	if r.Groups[0].Standing.Ticket != "" || w.wantState(inbox.Closed, "").Complete() {
-		t.Error("an earlier release seems to know the inbox")
+		t.Error("a node without the inbox seems to know it")
 	}
 	w.nodes[0].raise(daysAgo(0), attack("y", 0))
 	if closed := w.act(inbox.Close, w.groups(inbox.Open, ""))[0].Count; closed != 1 {

@@ -76,7 +76,7 @@ func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *re
 	own.Wanted = wanted{}
 	own.WantsHeld = false
 	own.Inbox = inbox.Version{} // or a slow search would begin again whenever somebody closes a group
-	text, err := json.Marshal([]any{p.JSON(), own, r.before})
+	text, err := json.Marshal([]any{p.JSON(), own})
 	if err != nil {
 		return nil, err
 	}

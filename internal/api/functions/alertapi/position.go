@@ -31,7 +31,7 @@ type Position struct {
 	Run   int64              `json:"run,omitempty"`
 	block *alertbucket.Block // only within a search of the bucket
 
-	// Check is set only in a reference; see Row.Reference. Those of earlier releases lack it.
+	// Check is set only in a reference; see Row.Reference. Those of Testudo 0.3 and before lack it.
 	Check string `json:"check,omitempty"`
 }
 
@@ -134,7 +134,7 @@ var ErrCursor = errors.New("the cursor is damaged; start again without one")
 
 func cursorAfter(r *Row) string {
 	at := r.Position
-	at.Run = 0 // an older node couldn't read it
+	at.Run = 0 // the order of rows ignores it
 	return fmt.Sprintf("%d~%s~%s", r.Time.UnixMilli(), at, r.Node)
 }
 

@@ -35,8 +35,6 @@ type request struct {
 	Wanted    wanted `json:"wanted,omitzero"`
 
 	Inbox inbox.Version `json:"inbox,omitzero"` // with Query.State; a running search keeps its own
-
-	before *Position // if set, only earlier lines match, and rows are in the order of the files
 }
 
 // wanted lists the groups and values that other nodes have reported. Each node adds its counts
@@ -146,5 +144,5 @@ type reply struct {
 	HasFormers bool `json:"has_formers,omitempty"`
 
 	HasMarks  bool `json:"has_marks,omitempty"` // the node has applied Query.State
-	Withholds bool `json:"withholds"`           // false from an older node; see withholdold.go
+	Withholds bool `json:"withholds"`           // always true; see errOutdated
 }

@@ -84,7 +84,7 @@ type Alert struct {
 	Written time.Time `json:"written,omitzero"` // the own time of a late event
 
 	Withheld  string `json:"withheld,omitempty"` // a sentence, if the alert lacks data of other agents
-	Withholds bool   `json:"withholds"`          // false from an older node; see withholdold.go
+	Withholds bool   `json:"withholds"`          // always true; see errOutdated
 }
 
 // Field is one value of an alert. Its name is a path such as "data.srcip".

@@ -35,7 +35,7 @@ func newTally(r *request) *tally {
 func (t *tally) add(s *scanner) (floor int64, err error) {
 	b := s.block
 	var low Counts
-	if t.cursor != nil || t.before != nil || t.Level > 0 {
+	if t.cursor != nil || t.Level > 0 {
 		s.rows = slices.DeleteFunc(s.rows, func(row int) bool {
 			if t.isBeforePage(s, row) {
 				return true
@@ -89,9 +89,6 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 
 // isBeforePage reports whether a row was on an earlier page.
 func (t *tally) isBeforePage(s *scanner, row int) bool {
-	if t.before != nil {
-		return s.position(row).compare(*t.before) >= 0
-	}
 	if t.cursor == nil || s.block.Time(row) < t.cursor.Time.UnixMilli() {
 		return false
 	}
@@ -108,12 +105,10 @@ func (t *tally) keep(h hit) {
 // sortHits reduces t.hits to the first ones, in order. The one after the rows shows that there are more.
 func (t *tally) sortHits() {
 	slices.SortFunc(t.hits, func(a, b hit) int {
-		if t.before != nil {
-			return b.at.compare(a.at)
-		}
 		return cmp.Or(cmp.Compare(b.time, a.time), cmp.Compare(a.at.node(), b.at.node()), b.at.compare(a.at))
 	})
-	if t.hits = t.hits[:min(len(t.hits), t.Rows+1)]; len(t.hits) > t.Rows && t.before == nil {
+	t.hits = t.hits[:min(len(t.hits), t.Rows+1)]
+	if len(t.hits) > t.Rows {
 		t.floor = t.hits[t.Rows].time
 	}
 }

@@ -39,6 +39,15 @@ const (
 	maxAlertDepth = 1100 // as in alertquery.Walker
 )
 
+func (u User) isLimited() bool { return !u.Permissions.AllowsAll(agentRead, "agent:id") }
+
+// onlyAgent returns the clearance of a user who may read one agent.
+func onlyAgent(own agent.ID, ownName string) clearance {
+	return func(id agent.ID, name agent.NameHash) bool {
+		return id == own && (name == 0 || name == agent.HashName(ownName))
+	}
+}
+
 // isCorrelated reports whether a rule can fill a field from other agents' events.
 func isCorrelated(field string) bool {
 	return field == earlierField || field == originsField || strings.HasPrefix(field+".", measureField+".")

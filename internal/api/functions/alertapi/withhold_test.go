@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -109,10 +110,10 @@ func TestWithhold_Files(t *testing.T) {
 	wantNames(t, w.find(reader, "previous_agents:003/* or previous_agents:001/*", 20, ""), "own")
 }
 
-// olderNodes answers like nodes that don't withhold anything.
-type olderNodes struct{ *world }
+// outdatedNodes answers like nodes that don't withhold anything.
+type outdatedNodes struct{ *world }
 
-func (o olderNodes) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
+func (o outdatedNodes) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	r.Permissions = rbac.All()
 	a := o.world.Call(ctx, r)
 	if plain, ok := a.Result.(*result.Plain); ok {
@@ -121,16 +122,18 @@ func (o olderNodes) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 	return a
 }
 
-func TestWithhold_OlderNode(t *testing.T) {
+func TestWithhold_RefusesOutdatedNodes(t *testing.T) {
 	w := newWorld(t, "a", "b")
 	w.retirePayroll()
-	w.cfg.Calls = olderNodes{w}
+	w.cfg.Calls = outdatedNodes{w}
 	w.nodes[1].write(daysAgo(0), strings.Join(quotingLines(), ""))
-	w.wantNoSecret(t)
 	reader := user(t, withoutAgent2)
 	found := w.find(reader, "secret or mine", 20, "")
-	wantNames(t, found, "plain")
-	wantGaps(t, found, "b: "+olderNodeProblem)
+	wantNames(t, found, "")
+	wantGaps(t, found, "a: "+errOutdated.Error(), "b: "+errOutdated.Error())
+	if a, err := w.Alert(t.Context(), reader, "b", at(daysAgo(0), 0)); a != nil || !errors.Is(err, errOutdated) {
+		t.Errorf("got %+v, %v", a, err)
+	}
 	feed, err := w.Follow(t.Context(), reader, Query{Text: "secret", Since: "1h"}, "")
 	if err != nil || len(feed.Rows) > 0 || len(feed.Gaps) == 0 {
 		t.Errorf("got %+v, %v", feed, err)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"testudo/internal/analysis/alerts/alertquery"
 )
 
 // The indexer can't match a part of a value. So for a user who may read only some agents, a field
@@ -112,4 +114,20 @@ func (s *indexerSearch) ofVisibleOrigins(ctx context.Context, scope object) (obj
 	})
 	script := object{"source": originsScript, "params": object{"field": originsField, "visible": visible}}
 	return allOf(exists(originsField), object{"script": object{"script": script}}), err
+}
+
+// readsQuotes reports whether a valid query tests or counts a field that can hold data of other agents.
+func (q *Query) readsQuotes() bool {
+	var fields []string
+	for _, name := range q.Top {
+		paths, _ := topPaths(name)
+		fields = append(fields, paths...)
+	}
+	query, _ := alertquery.Parse(q.Text)
+	query.Conditions(func(e *alertquery.Expr) {
+		if e.Op != alertquery.InGroup && e.Op != alertquery.OnNode {
+			fields = append(fields, e.Field)
+		}
+	})
+	return slices.ContainsFunc(fields, func(field string) bool { return field == "" || isCorrelated(field) || isEchoed(field) })
 }

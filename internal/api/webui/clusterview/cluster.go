@@ -26,10 +26,6 @@ const (
 type Cluster struct {
 	At    time.Time `json:"at"`
 	Nodes []Node    `json:"nodes"` // the master first, then by name
-	// Strangers describes peers whose first message the master can't decrypt, for example
-	// because their cluster key differs. Only the pages of older workers read it, as they do
-	// Node.Findings, Node.Silent and Vitals.Certificate.
-	Strangers []health.Finding `json:"strangers,omitempty"`
 
 	// Reports are the same that "testudo status" gets on this node, for health.Assess.
 	Reports []health.Report `json:"-"`
@@ -61,10 +57,8 @@ type Node struct {
 	// report those problems.
 	State health.State `json:"state"`
 	// Since is when the node connected, left or was first refused; zero if unknown.
-	Since time.Time `json:"since,omitzero"`
-	// Findings lists the problems that the master has with the node.
-	Findings []health.Finding `json:"findings,omitempty"`
-	Agents   int              `json:"agents"` // connected agents
+	Since  time.Time `json:"since,omitzero"`
+	Agents int       `json:"agents"` // connected agents
 
 	InStep      bool      `json:"in_step"` // the node's files matched the master's at the last check
 	LastCheck   time.Time `json:"last_check,omitzero"`
@@ -73,7 +67,6 @@ type Node struct {
 	Syncs       []Sync    `json:"syncs,omitempty"`
 
 	Vitals *Vitals `json:"vitals,omitempty"` // nil if the node doesn't report them
-	Silent bool    `json:"silent"`           // the node is connected, but didn't answer in time
 }
 
 // Sync is the latest run of one exchange between the master and a worker.
@@ -159,7 +152,9 @@ func (s *Service) surveyWorkers(ctx context.Context) (*Cluster, error) {
 		}
 	}
 	for _, r := range s.cfg.Master.Reports() {
-		c.addReport(r, s.cfg.Node)
+		if r.State == health.Refused && c.Find(r.Node) == nil && r.Since != nil {
+			c.Nodes = append(c.Nodes, Node{Name: r.Node, State: health.Refused, Since: *r.Since})
+		}
 	}
 	c.sort()
 	s.addOwnVitals(c)
@@ -208,24 +203,6 @@ func (n *Node) addSnapshot(w *nodeinfo.Snapshot) {
 	n.Syncs[syncGroups].Failing = w.Groups.Problem.Exists()
 }
 
-// addReport adds the problems in one of the master's reports.
-func (c *Cluster) addReport(r health.Report, master string) {
-	if r.Node == master { // keep only undecryptable peers; the master's other problems are in its vitals
-		c.Strangers = slices.DeleteFunc(r.Findings, func(f health.Finding) bool { return f.Kind != health.UndecryptablePeer })
-		return
-	}
-	if r.State == health.Refused && c.Find(r.Node) == nil && r.Since != nil {
-		c.Nodes = append(c.Nodes, Node{Name: r.Node, State: health.Refused, Since: *r.Since})
-	}
-	if n := c.Find(r.Node); n != nil {
-		n.Findings = problems(r)
-	}
-}
-
-func problems(r health.Report) []health.Finding {
-	return slices.DeleteFunc(r.Findings, func(f health.Finding) bool { return f.Severity == health.Note })
-}
-
 func (s *Service) addOwnVitals(c *Cluster) {
 	if n := c.Find(s.cfg.Node); n != nil {
 		n.Testudo, n.Vitals = true, s.vitals()
@@ -244,9 +221,8 @@ func (s *Service) askWorkers(ctx context.Context, c *Cluster) {
 			continue
 		}
 		group.Go(func() error {
-			if ctx.Err() == nil { // after the timeout, skip the remaining workers without marking them as silent
-				vitals, err := ask[*Vitals](ctx, s, n.Name, "vitals", struct{}{})
-				n.Vitals, n.Silent = vitals, err != nil && ctx.Err() != nil
+			if ctx.Err() == nil { // after the timeout, skip the remaining workers
+				n.Vitals, _ = ask[*Vitals](ctx, s, n.Name, "vitals", struct{}{}) // the reports say why a worker doesn't answer
 			}
 			return nil
 		})

@@ -80,15 +80,12 @@ func newService(t *testing.T, files map[string]string, workers ...string) (*Serv
 	}), nodes
 }
 
-// describe returns each node's name and state, and whether it has vitals or is silent.
+// describe returns each node's name and state, and whether it has vitals.
 func describe(c *Cluster) (nodes []string) {
 	for _, n := range c.Nodes {
 		text := n.Name + " " + string(n.State)
 		if n.Vitals != nil {
 			text += " with vitals"
-		}
-		if n.Silent {
-			text += " but silent"
 		}
 		nodes = append(nodes, text)
 	}
@@ -110,7 +107,7 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 			Absent:  func() []member.Departure { return []member.Departure{{Name: "lost"}, {Name: "w1"}} },
 			Reports: func() []health.Report { return []health.Report{{Node: "alien", State: health.Refused, Since: &now}} },
 		}
-		want := []string{"m well with vitals", "alien refused", "frozen well but silent", "lost gone", "old well", "w1 well with vitals", "wazuh well"}
+		want := []string{"m well with vitals", "alien refused", "frozen well", "lost gone", "old well", "w1 well with vitals", "wazuh well"}
 		for range 2 { // the second survey reuses the first
 			c, err := s.Cluster(t.Context())
 			check.Must(t, err)
@@ -149,7 +146,7 @@ func TestCluster_OnAWorker(t *testing.T) {
 	link.connected = time.Now()
 	expect("a Wazuh master", true, 0, "m well", "w1 well with vitals", "w2 well")
 	testudo = true
-	expect("an older Testudo master", true, 1, "m well", "w1 well with vitals", "w2 well")
+	expect("a master that fails to answer", true, 1, "m well", "w1 well with vitals", "w2 well")
 	link.connected = time.Time{}
 	expect("disconnected", false, 1, "m unknown", "w1 well with vitals", "w2 unknown")
 }

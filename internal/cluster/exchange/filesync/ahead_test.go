@@ -34,7 +34,7 @@ func TestAhead(t *testing.T) {
 	a := aheadTracker{Ahead: Ahead{Path: "etc/client.keys", Is: func() bool { return added }}}
 	check := func(what string, own, want *manifest.Manifest) {
 		t.Helper()
-		if got := a.forComparison(own); got.Sum() != want.Sum() {
+		if got := a.forComparison(own); got.Fingerprint() != want.Fingerprint() {
 			t.Errorf("%s: compared as %v, want %v", what, got.Entries(), want.Entries())
 		}
 	}
@@ -64,7 +64,7 @@ func TestAhead_NoSuchFile(t *testing.T) {
 	var a aheadTracker
 	m := manifestWith(t, "rule", "1")
 	a.inStep(m)
-	if got := a.forComparison(manifestWith(t, "rule", "1, 2")); got.Sum() == m.Sum() {
+	if got := a.forComparison(manifestWith(t, "rule", "1, 2")); got.Fingerprint() == m.Fingerprint() {
 		t.Error("a change was hidden")
 	}
 }

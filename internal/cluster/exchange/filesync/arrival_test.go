@@ -45,7 +45,7 @@ func TestMaster_CheckBeforeSessionTask(t *testing.T) {
 	m.local.current = &generation{number: 1, manifest: manifest.Empty()}
 	c := &masterSession{m: m, s: s}
 
-	if _, err := c.digest(t.Context(), s, []byte(manifest.Empty().Sum().String())); err != nil {
+	if _, err := c.fingerprint(t.Context(), s, []byte(manifest.Empty().Fingerprint().String())); err != nil {
 		t.Fatal(err)
 	}
 	ended, cancel := context.WithCancel(t.Context())

@@ -15,41 +15,29 @@ const (
 	answerInStep  = "in step"
 	answerDiffers = "differs" // the worker must upload its manifest
 	answerBusy    = "busy"
-	answerSending = "sending" // a package follows; only for a fingerprint
+	answerSending = "sending" // a package follows
 )
 
-// digest handles the manifest.Sum of an older Testudo worker.
-func (c *masterSession) digest(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-	return c.checkByDigest(ctx, payload, func(offered *manifest.Manifest, sum manifest.Digest) *manifest.Manifest {
-		if offered.Sum() == sum {
-			return offered
-		}
-		return nil
-	})
+// recognise returns the worker's manifest if its fingerprint is that of the master's files, of the
+// files of its last check, or of those plus the last package. Otherwise it returns nil.
+func (c *masterSession) recognise(offered *manifest.Manifest, fingerprint manifest.Digest) *manifest.Manifest {
+	c.mu.Lock()
+	theirs, sent := c.theirs, c.sent
+	c.mu.Unlock()
+	switch {
+	case offered.Fingerprint() == fingerprint:
+		return offered
+	case theirs == nil || theirs.Fingerprint() == fingerprint:
+		return theirs
+	}
+	if updated := theirs.With(sent.Edits()); updated.Fingerprint() == fingerprint {
+		return updated
+	}
+	return nil
 }
 
-// fingerprint handles a worker's manifest.Fingerprint. It replaces the upload of the manifest if
-// the worker has the master's files, the files of its last check, or those plus the last package.
-func (c *masterSession) fingerprint(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
-	return c.checkByDigest(ctx, payload, func(offered *manifest.Manifest, fingerprint manifest.Digest) *manifest.Manifest {
-		c.mu.Lock()
-		theirs, sent := c.theirs, c.sent
-		c.mu.Unlock()
-		switch {
-		case offered.Fingerprint() == fingerprint:
-			return offered
-		case theirs == nil || theirs.Fingerprint() == fingerprint:
-			return theirs
-		}
-		if updated := theirs.With(sent.Edits()); updated.Fingerprint() == fingerprint {
-			return updated
-		}
-		return nil
-	})
-}
-
-// remember stores the worker's manifest and the changes sent since, so that fingerprint can
-// recognise the worker's files. It does nothing for a worker that sends no fingerprints.
+// remember stores the worker's manifest and the changes sent since, for recognise. It does nothing
+// for a Wazuh worker, which sends no fingerprints.
 func (c *masterSession) remember(theirs *manifest.Manifest, sent manifest.Difference) {
 	if c.s.PeerHas(session.FeatureFingerprint) {
 		c.mu.Lock()
@@ -58,9 +46,8 @@ func (c *masterSession) remember(theirs *manifest.Manifest, sent manifest.Differ
 	}
 }
 
-// checkByDigest checks a worker without an upload. recognise returns the manifest that has the
-// worker's digest, or nil.
-func (c *masterSession) checkByDigest(ctx context.Context, payload []byte, recognise func(offered *manifest.Manifest, digest manifest.Digest) *manifest.Manifest) (session.Reply, error) {
+// fingerprint checks a worker by its manifest.Fingerprint, without the upload of its manifest.
+func (c *masterSession) fingerprint(ctx context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
 	c.arrival.Do(c.arrived)
 	digest, err := manifest.ParseDigest(string(payload))
 	if err != nil {
@@ -77,7 +64,7 @@ func (c *masterSession) checkByDigest(ctx context.Context, payload []byte, recog
 	if g == nil || !free {
 		return session.OK(answerBusy), nil
 	}
-	theirs := recognise(g.manifest, digest)
+	theirs := c.recognise(g.manifest, digest)
 	if theirs == nil {
 		// If the master is holding back some files, the worker keeps its own versions
 		// of them, so its digest can differ although nothing needs to be sent. In that

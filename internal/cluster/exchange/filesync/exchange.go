@@ -18,7 +18,6 @@ const (
 	cmdCheck       = "syn_i_w_m"
 	cmdInStep      = "syn_m_c_ok"
 	cmdSync        = "syn_m_c"
-	cmdDigest      = "t_in_step"
 	cmdFingerprint = "t_files"
 	cmdChanged     = "t_changed"
 	cmdFailed      = "t_failed"

@@ -183,7 +183,6 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	c.limit = sizeLimit{current: m.cfg.MaxZip, min: m.cfg.MinZip, max: m.cfg.MaxZip, tolerance: m.cfg.Tolerance, timeout: m.cfg.ReceiveTimeout}
 	mux.Handle(cmdPermission, c.permission)
 	mux.HandleDelivery(cmdCheck, c.check)
-	mux.Handle(cmdDigest, c.digest)
 	mux.Handle(cmdFingerprint, c.fingerprint)
 	mux.Handle(cmdFailed, c.report)
 	return c.run

@@ -177,7 +177,7 @@ func (c *workerSession) check(ctx context.Context) (busy bool) {
 	if c.w.cfg.Checker != nil && (!c.s.PeerIsTestudo() || len(c.w.review.broken) > 0) {
 		c.w.reviewFiles(ctx, log)
 	}
-	quick := c.s.PeerHas(session.FeatureDigest)
+	quick := c.s.PeerHas(session.FeatureFingerprint)
 	if !quick && !c.permitted(ctx, log) {
 		return false
 	}
@@ -251,16 +251,12 @@ func (w *Worker) read(ctx context.Context, log *slog.Logger) (*manifest.Manifest
 }
 
 // compareDigest asks a Testudo master whether the manifests are equal, by sending only
-// a digest. A master that knows fingerprints may send a package in response.
+// a fingerprint. The master may send a package in response.
 func (c *workerSession) compareDigest(ctx context.Context, own *manifest.Manifest, began time.Time) (string, error) {
-	command, digest := cmdDigest, own.Sum
-	if c.s.PeerHas(session.FeatureFingerprint) {
-		command, digest = cmdFingerprint, own.Fingerprint
-		c.mu.Lock()
-		c.asked, c.own, c.waiting = began, own, false // the package may arrive before the answer
-		c.mu.Unlock()
-	}
-	answer, err := c.s.Request(ctx, command, []byte(digest().String()))
+	c.mu.Lock()
+	c.asked, c.own, c.waiting = began, own, false // the package may arrive before the answer
+	c.mu.Unlock()
+	answer, err := c.s.Request(ctx, cmdFingerprint, []byte(own.Fingerprint().String()))
 	return string(answer), err
 }
 

@@ -38,8 +38,8 @@ func (h *home) delayLimits(old, next Set, mustWait func(config.Limit) bool) erro
 func anyLimit(config.Limit) bool { return true }
 
 // mustWait reports whether a limit of the master's offer waits on this follower. The alerts of a
-// node that begins to follow were kept under another retention, and an older master doesn't say how
-// a limit has come.
+// node that begins to follow were kept under another retention, and a master that can't read its
+// own delays doesn't say how a limit has come.
 func (w *Worker) mustWait(l config.Limit) bool {
 	return w.installed == nil || w.masterWaits == nil || w.masterWaits.Has(l)
 }

@@ -17,7 +17,7 @@ var workerCommands = []string{
 	"echo", "echo-c", "testudo", "t_version", "t_follow", "t_farewell", "cancel_task",
 	"new_str", "str_upd", "t_str_upd", "err_str", "new_file", "file_upd", "t_file_upd", "file_end", "t_file_end",
 	// files
-	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_in_step", "t_files", "t_failed",
+	"syn_i_w_m_p", "syn_i_w_m", "syn_i_w_m_e", "syn_i_w_m_r", "t_files", "t_failed",
 	"t_keys", "t_keys_list", "t_keys_get",
 	// makes the master skip ids, as enrolments do; see keystore.MaxReserved
 	"t_used_ids",

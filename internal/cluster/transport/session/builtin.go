@@ -62,7 +62,7 @@ func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Featu
 // Features that every Testudo node offers.
 const (
 	FeaturePush   = "push"   // the master tells workers at once that files have changed (t_changed)
-	FeatureDigest = "digest" // a worker may send a hash of its file list (t_in_step) instead of the list
+	FeatureDigest = "digest" // a worker of Testudo 0.4 sends fingerprints only to a master that also offers this
 	FeatureLarge  = "large"  // a file that exceeds the package size limit is sent in a package of its own
 	FeatureAgents = "agents" // a worker may send more agent data before its previous batch is stored
 	FeatureSealed = "sealed" // file contents travel in sealed (AES-GCM) frames
