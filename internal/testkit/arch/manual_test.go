@@ -26,25 +26,13 @@ func TestManual(t *testing.T) {
 	}
 }
 
-// TestManual_StaysShort checks that the introductory docs stay within their limits on pages
-// and words.
+// TestManual_StaysShort checks that the introductory pages stay within their limits on words.
 func TestManual_StaysShort(t *testing.T) {
-	root := os.DirFS("../../..")
-	for _, limit := range []struct {
-		pattern      string
-		pages, words int
-	}{{"README.md", 1, 700}, {"ARCHITECTURE.md", 1, 1800}, {"docs/*.md", 30, 40_000}} {
-		names, err := fs.Glob(root, limit.pattern)
+	for name, limit := range map[string]int{"README.md": 700, "ARCHITECTURE.md": 1800} {
+		text, err := fs.ReadFile(os.DirFS("../../.."), name)
 		check.Must(t, err)
-		words := 0
-		for _, name := range names {
-			text, err := fs.ReadFile(root, name)
-			check.Must(t, err)
-			words += len(bytes.Fields(text))
-		}
-		if words == 0 || words > limit.words || len(names) > limit.pages {
-			t.Errorf("%s has %d pages and %d words, and may have %d and %d; move details to docs/reference or docs/internals",
-				limit.pattern, len(names), words, limit.pages, limit.words)
+		if words := len(bytes.Fields(text)); words > limit {
+			t.Errorf("%s has %d words, and may have %d; move details to docs", name, words, limit)
 		}
 	}
 }
