@@ -41,7 +41,7 @@ type apiFunctions struct {
 	shelf    *alertcoverage.Shelf // describes this node's files of alerts to the master
 	executor dapi.Fallback        // runs the functions that the node lacks; nil unless one is configured
 
-	// survey samples this node's state for the operators' page. A node without the HTTP API
+	// survey samples this node's state for the web UI. A node without the HTTP API
 	// needs it too, because other nodes query it. surveyOf adapts it to a role.
 	survey       *clusterview.Service
 	surveyConfig clusterview.Config

@@ -23,7 +23,7 @@ func reportAPILogs(b *base, err error) {
 	b.taskLog("API").Error("Can't serve the API without its logs. "+remedy, slog.Any("error", err))
 }
 
-// httpAPI serves the HTTP API and the operators' page.
+// httpAPI serves the HTTP API and the web UI.
 type httpAPI struct {
 	service
 	server *httpapi.Server      // nil if the node doesn't serve the API

@@ -70,7 +70,8 @@ func TestOpenSearch_InventoryFollowsTheAgent(t *testing.T) {
 	await(`001_KB1{"wazuh":{"cluster":{"node":"w"}}} 001_KB2{"wazuh":{"cluster":{"node":"w"}}}`)
 	leave()
 	check.Eventually(t, "the master knows of the first stay", func() bool { return m.db.store.LastKeepalive(key.ID) > 0 })
-	// The gap in the agent's numbers leaves the data stale until a check matches. Its checksum is that of "cc".
+	// The gap in the agent's numbers leaves the data stale until a check matches. Its checksum is
+	// that of "cc".
 	const comparison = `5:syscollector:{"component":"syscollector_hotfixes","type":"integrity_check_global",` +
 		`"data":{"begin":"KB2","end":"KB3","checksum":"bdb480de655aa6ec75ca058c849c4faf3c0f75b1","id":1}}`
 	s.sendInventory(key, m, change("DELETED", "KB1"), change("INSERTED", "KB3"), comparison)

@@ -101,7 +101,7 @@ func (n *instance) alertSearch() *alertsearch.Service { return n.http.alerts }
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *instance) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }
 
-// vitals returns the data about this node that the operators' page shows.
+// vitals returns the data about this node that the web UI shows.
 func (n *instance) vitals() clusterview.Vitals {
 	v := clusterview.Vitals{Conditions: n.health.All(), Election: n.election.view(), Eligible: n.election.knownEligible()}
 	v.DiskDays = n.checks.Forecast().Days

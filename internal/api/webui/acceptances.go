@@ -62,7 +62,7 @@ func (h *Handler) acceptances(r *request) (content, error) {
 	return content{template: "acceptances", title: "Acceptances", data: p, still: true, redirect: p.overrun()}, nil
 }
 
-// mayRevoke reports whether the page offers to revoke an acceptance. The API checks again.
+// mayRevoke reports whether the web UI offers to revoke an acceptance. The API checks again.
 func (h *Handler) mayRevoke(r *request, a accepted.Acceptance) bool {
 	permissions := r.who.Permissions
 	switch {

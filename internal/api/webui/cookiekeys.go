@@ -42,7 +42,7 @@ func newCookieCipher(secret string) cipher.AEAD {
 }
 
 // refresh asks the master for its secret, and returns the ciphers. Callers that wait share
-// one request. Without an answer the ciphers stay, so the page works while the master is down.
+// one request. Without an answer the ciphers stay, so the web UI works while the master is down.
 func (k *cookieKeys) refresh(ctx context.Context) []cipher.AEAD {
 	arrived := time.Now()
 	k.mu.Lock()

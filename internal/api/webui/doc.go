@@ -1,4 +1,4 @@
-// Package webui serves the operators' web page (docs/page.md): HTML that the node renders,
+// Package webui serves the web UI (docs/page.md): HTML that the node renders,
 // one style sheet and one script, all embedded in the binary.
 //
 // A request passes these files in order:

@@ -32,7 +32,7 @@ var (
 		"If this text is yours, check it again."}
 )
 
-// LargestForm returns the size of the largest body that the page may read from r, in bytes.
+// LargestForm returns the size of the largest body that the web UI may read from r, in bytes.
 func LargestForm(r *http.Request) int64 {
 	isOfGroup, _ := path.Match(groupsPath+"/*/configuration", r.URL.Path) // the pattern is valid
 	if isOfGroup || r.URL.Path == ruleFilePath || isInboxForm(r) {

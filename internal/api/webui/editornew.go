@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// newFileKind is a kind of file that the page can create.
+// newFileKind is a kind of file that the web UI can create.
 type newFileKind struct{ Key, Name, dir, ending, action string }
 
 var newFileKinds = []newFileKind{

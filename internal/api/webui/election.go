@@ -7,7 +7,7 @@ import (
 	"testudo/internal/cluster/exchange/health"
 )
 
-// ownVitals returns the vitals of the node that serves the page. They are empty if the
+// ownVitals returns the vitals of the node that serves the web UI. They are empty if the
 // user may not see that node.
 func (c *cluster) ownVitals() *clusterview.Vitals {
 	if n := c.Find(c.Here); n != nil && n.Vitals != nil {

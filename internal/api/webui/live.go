@@ -12,7 +12,7 @@ const (
 	// updateInterval is the time between two updates of an open page. The script has the
 	// same value.
 	updateInterval = 5 * time.Second
-	// updateHeader is the HTTP header that the page's script sets on its requests to
+	// updateHeader is the HTTP header that the web UI's script sets on its requests to
 	// refresh an open page.
 	updateHeader = "Testudo-Update"
 )

@@ -64,7 +64,7 @@ func (h *Handler) explain(err error) *problem {
 func (h *Handler) showProblem(w http.ResponseWriter, r *request, v view, err error) {
 	p := h.explain(err)
 	refused := p.Status == http.StatusForbidden
-	if _, own := errors.AsType[*problem](err); own && refused { // audit only the page's own refusals; API operations audit theirs
+	if _, own := errors.AsType[*problem](err); own && refused { // audit only the web UI's own refusals; API operations audit theirs
 		h.cfg.Audit.Record(audit.Entry{User: r.who.User, Address: clientAddress(r.Request), Action: r.Method + " " + r.URL.Path, Status: p.Status})
 	}
 	if v.hasDraft(r.Request) {

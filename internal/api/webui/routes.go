@@ -1,6 +1,6 @@
 package webui
 
-// views returns all routes of the page that need a logged-in user.
+// views returns all routes of the web UI that need a logged-in user.
 func (h *Handler) views() []view {
 	return []view{
 		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},

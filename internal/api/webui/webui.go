@@ -75,7 +75,7 @@ type Config struct {
 	Log    *slog.Logger
 }
 
-// Handler serves the page. It is safe for concurrent use.
+// Handler serves the web UI. It is safe for concurrent use.
 type Handler struct {
 	surveys    shared[*clusterview.Cluster]
 	fileLists  shared[clusterview.Files]
@@ -126,7 +126,7 @@ func New(cfg Config) *Handler {
 	return h
 }
 
-// Wants reports whether r is a request for the web page rather than the API. The page
+// Wants reports whether r is a request for the web UI rather than the API. The web UI
 // handles all paths below /page/, and also "/" if a browser requests it.
 func Wants(r *http.Request) bool {
 	if r.URL.Path != "/" {
@@ -146,7 +146,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.mux.ServeHTTP(w, r)
 }
 
-// view is one route of the page that needs a logged-in user.
+// view is one route of the web UI that needs a logged-in user.
 type view struct {
 	pattern string // for http.ServeMux; a POST gets its form parsed and its CSRF token checked
 	section string // the navigation entry to highlight, such as "Nodes"

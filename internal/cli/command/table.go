@@ -6,7 +6,8 @@ import (
 	"testudo/internal/platform/terminal"
 )
 
-// SparseTable is terminal.Table without the columns in which all cells are empty. Other empty cells get a dash.
+// SparseTable is terminal.Table without the columns in which all cells are empty. Other empty cells
+// get a dash.
 func SparseTable(columns []terminal.Column, rows [][]string, width int) string {
 	kept := make([]terminal.Column, 0, len(columns))
 	cells := make([][]string, len(rows))

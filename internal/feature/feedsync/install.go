@@ -44,8 +44,8 @@ func (s *Store) sync(name string) error {
 }
 
 // accept installs newly compiled files as new editions, and deletes their directory. If one is older or
-// has shrunk, it installs none, and fails with errcode.FeedRefused. But an ended or unused release that has
-// shrunk only keeps its file, because publishers empty a release after its end.
+// has shrunk, it installs none, and fails with errcode.FeedRefused. But an ended or unused release
+// that has shrunk only keeps its file, because publishers empty a release after its end.
 func (s *Store) accept(dir string, names, unused []feed.Name, source string, force bool) error {
 	defer s.discard(dir)
 	infos, err := s.verify(dir, names)

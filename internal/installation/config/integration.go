@@ -172,7 +172,7 @@ func (r *destinationReader) fileInstead(name string) string {
 	return r.config.Abs(path)
 }
 
-// PageURL returns the address of the operators' page for links in notifications, without a
+// PageURL returns the address of the web UI for links in notifications, without a
 // final slash. It returns "" if no setting gives it and the node serves no page.
 func (c *Config) PageURL() string {
 	if set := c.Testudo.Notifications.PageURL; set != "" || !c.ServesAPI() {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// SSOReturnPath is the path of the page to which the provider sends a browser back.
+// SSOReturnPath is the path in the web UI to which the provider sends a browser back.
 const SSOReturnPath = "/page/sso/callback"
 
 // SSO is the "sso" section of testudo.yaml: single sign-on by OpenID Connect
@@ -18,7 +18,7 @@ type SSO struct {
 	ClientID    string
 	SecretFile  string
 	CAFile      string
-	PageURL     string   // the page's address for browsers, without a final slash
+	PageURL     string   // the web UI's address for browsers, without a final slash
 	Scopes      []string // none means the usual ones that the provider offers
 	NameClaim   string
 	UserInfo    bool

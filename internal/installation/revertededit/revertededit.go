@@ -1,5 +1,5 @@
-// Package revertededit keeps notices of the edits that a node has saved in backup/undone, until an operator
-// has dealt with them (docs/files.md#get-an-undone-edit-back).
+// Package revertededit keeps notices of the edits that a node has saved in backup/undone, until an
+// operator has dealt with them (docs/files.md#get-an-undone-edit-back).
 package revertededit
 
 import (

@@ -1,6 +1,6 @@
 // Package demo runs a cluster as local processes and tells one story: an attack becomes an
 // alert, the master dies, and nothing is lost. It checks each claim against the running nodes.
-// It then adds made-up data for each view of the page.
+// It then adds made-up data for each view of the web UI.
 // On request it tours further features. The cluster keeps running for the user to try.
 package demo
 
@@ -53,7 +53,7 @@ type Result struct {
 	Enrolled  *Enrolled          `json:"enrolled"`    // the agent of the attacked server
 	Alert     *Alert             `json:"alert"`       // the first brute-force alert
 	Call      *Call              `json:"call"`        // the API call that restarted an agent
-	Web       *Web               `json:"web"`         // results for the web page and the HTTP API
+	Web       *Web               `json:"web"`         // results for the web UI and the HTTP API
 	Failover  *Failover          `json:"failover"`    // what became of the attack's events
 	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
 	Returned  float64            `json:"returned_ms"` // time from restarting the killed node until it had caught up

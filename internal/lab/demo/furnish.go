@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// clusterName stands at the top of every view of the page.
+	// clusterName stands at the top of every view of the web UI.
 	clusterName = "made-up-demo"
 	// noisyName is the host whose alerts get a silence.
 	noisyName = "host-03"
@@ -55,7 +55,7 @@ func (s *show) prepare(n *localcluster.Node) error {
 	return os.WriteFile(path, text, 0o640) //nolint:gosec // the demo's own directory
 }
 
-// furnish gives each view of the page something to show, through the ports and commands that
+// furnish gives each view of the web UI something to show, through the ports and commands that
 // real hosts and operators use.
 func (s *show) furnish(ctx context.Context) error {
 	s.out.Linef("\n6. More for the page. All hosts, logs and vulnerabilities in this demo are made up")

@@ -15,7 +15,7 @@ import (
 // user to see the outage.
 const restartAfter = 3 * time.Second
 
-// invite ends the story with things to try, and the page's address and password.
+// invite ends the story with things to try, and the web UI's address and password.
 func (s *show) invite() {
 	if s.o.Once {
 		s.out.Linef("\nWithout --once, the cluster keeps running and has a page.")

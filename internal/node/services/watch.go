@@ -112,7 +112,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	return nil
 }
 
-// Look checks the daemons once. Its only error is an *selfrepair.TakenError.
+// Look checks the daemons once. Its only error is a *selfrepair.TakenError.
 func (w *Watch) Look(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()

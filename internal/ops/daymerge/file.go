@@ -13,7 +13,8 @@ import (
 	"testudo/internal/platform/blockgzip"
 )
 
-// damageNotice ends a repaired file whose later records are lost. Searches report it as a damaged record.
+// damageNotice ends a repaired file whose later records are lost. Searches report it as a damaged
+// record.
 const damageNotice = "The rest of this file was damaged, and a restore could not bring it back.\n"
 
 // fileMerge brings the records of one file of the backup, the source, into the home.

@@ -70,7 +70,8 @@ func (p *part) findUnwritten(home confine.Dir, outputs []spool.Output) {
 	}
 }
 
-// read passes the file's text to use. If the gzip stream is bad, it sets p.hasBadGzip instead of failing.
+// read passes the file's text to use. If the gzip stream is bad, it sets p.hasBadGzip instead of
+// failing.
 func (p *part) read(home confine.Dir, use func(io.Reader) error) error {
 	f, _, err := openfile.Regular(home.OpenFile, p.path)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // nodeCheck is the Check of the problems that the examined node reports about itself.
 const nodeCheck = "node"
 
-// verdict adds the problems that "testudo status" and the page show. It must run after the checks.
+// verdict adds the problems that "testudo status" and the web UI show. It must run after the checks.
 func (x *exam) verdict(ctx context.Context) {
 	if !x.answers() || ctx.Err() != nil {
 		return

@@ -18,7 +18,7 @@ type Declaration struct {
 	// It is empty if the name is fixed.
 	Subject  string
 	Severity Severity
-	// Title is the heading on the page and in alerts: a short sentence that is true whenever
+	// Title is the heading in the web UI and in alerts: a short sentence that is true whenever
 	// the condition is raised, without a full stop or a node's name.
 	Title string
 	// CoveredBy names the conditions on the same node that make this one redundant.

@@ -219,5 +219,5 @@ func RunInProcess(args ...string) string {
 	return out.String()
 }
 
-// CSRFField finds the token in a form of the page.
+// CSRFField finds the token in a form of the web UI.
 var CSRFField = regexp.MustCompile(`name="csrf" value="([^"]*)"`)

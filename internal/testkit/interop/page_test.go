@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// A Testudo worker's web page shows a mixed cluster, under a Testudo or a Wazuh master. It
+// A Testudo worker's web UI shows a mixed cluster, under a Testudo or a Wazuh master. It
 // must not send Wazuh nodes a request that they don't know; c.verify would find the error
 // in their logs.
 func TestPage(t *testing.T) {

@@ -164,7 +164,8 @@ func (k *Keeper) save(isFinal bool) {
 func (l Line) isOngoing() bool { return l.Connected || time.Since(l.Heard) < savePause }
 
 // recordToSave returns the agent's record, or nil if the agent has been removed. A record that isn't final
-// is read only after a crash or a restore. Reports may be lost then, so an ongoing stay is saved as stale.
+// is read only after a crash or a restore. Reports may be lost then, so an ongoing stay is saved as
+// stale.
 func (k *Keeper) recordToSave(id agent.ID, isFinal bool) *record {
 	if !k.c.Registered(id) {
 		k.Forget(id)

@@ -153,8 +153,8 @@ func (k *Keeper) touch(ctx context.Context, r *recovery, parts agenttable.Parts)
 	r.untouched &^= parts
 }
 
-// noteCheck marks a part as stale if it has failed an integrity check, and returns the agent's recovery,
-// or nil. The recovery restarts the synchronisation if that breaks off.
+// noteCheck marks a part as stale if it has failed an integrity check, and returns the agent's
+// recovery, or nil. The recovery restarts the synchronisation if that breaks off.
 func (k *Keeper) noteCheck(id agent.ID, command, answer string) *recovery {
 	part, action, _ := splitCommand(command)
 	k.mu.Lock()

@@ -113,8 +113,9 @@ func New(c Config) *Catalogue {
 }
 
 // Get returns an agent's current facts of one topic. It reads the agent's database if they have changed.
-// They are also Stale during a burst of changes, such as an upgrade of packages, and after the agent has left.
-// For an agent's first scan, Get returns the facts that Entries showed first, so later changes raise alerts.
+// They are also Stale during a burst of changes, such as an upgrade of packages, and after the
+// agent has left. For an agent's first scan, Get returns the facts that Entries showed first, so
+// later changes raise alerts.
 func (c *Catalogue) Get(ctx context.Context, id agent.ID, topic Topics) Entry {
 	s := &slot{id: id, topic: topic, changes: 1}
 	isOwn := c.c.IsOwn(ctx, id)

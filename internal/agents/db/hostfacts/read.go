@@ -42,7 +42,8 @@ func (h *Host) needsOnlySystem() bool {
 // reader reads one topic from an agent's database. It keeps the first error, and then skips all queries.
 type reader struct {
 	conn *sqlitedb.Conn
-	// comparesSums makes the reader detect synchronisations itself, because no datamove.Keeper follows them.
+	// comparesSums makes the reader detect synchronisations itself, because no datamove.Keeper
+	// follows them.
 	comparesSums bool
 
 	host        Host

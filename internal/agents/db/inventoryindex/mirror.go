@@ -48,7 +48,8 @@ type Config struct {
 	AskMaster func(ctx context.Context, request string) (reply []byte, err error)
 	// HighestRemoved returns at least the highest id that this node has ever purged.
 	HighestRemoved func() int
-	// StaleParts returns the parts of an agent's data that may be incomplete or outdated. It may be nil.
+	// StaleParts returns the parts of an agent's data that may be incomplete or outdated. It may be
+	// nil.
 	StaleParts func(agent.ID) agenttable.Parts
 
 	SkipsTables bool // leave the indices of the inventory alone

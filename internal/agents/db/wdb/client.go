@@ -64,7 +64,7 @@ func (c *Client) Close() error {
 }
 
 // Call sends a request and returns the reply, split into its first word and the rest.
-// It may return a *errcode.Error with one of these codes (docs/reference/errors.md):
+// It may return an *errcode.Error with one of these codes (docs/reference/errors.md):
 //   - 2003: the reply is "err TEXT"; TEXT is the error's extra message
 //   - 2005: the database is unreachable
 //   - 2007: the connection failed or the reply is malformed

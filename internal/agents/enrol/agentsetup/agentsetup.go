@@ -1,5 +1,5 @@
 // Package agentsetup writes the commands that install an agent and connect it to a node. The
-// command "testudo agents setup" and the operators' page show them.
+// command "testudo agents setup" and the web UI show them.
 package agentsetup
 
 import (

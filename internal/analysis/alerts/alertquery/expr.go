@@ -1,4 +1,4 @@
-// Package alertquery is the language in which the page, the commands and the API search
+// Package alertquery is the language in which the web UI, the commands and the API search
 // alerts (docs/reference/search.md#the-query-language). Parse reads a query, a Matcher tests
 // lines of alerts.json against it, and AppendWords defines the words that an index must hold.
 package alertquery

@@ -122,7 +122,7 @@ func (a *Alert) locate(r *reader) {
 	a.start, a.end = r.began, r.at
 }
 
-// Place returns the alert's position as the URLs of the operators' page have it, such as
+// Place returns the alert's position as the URLs of the web UI have it, such as
 // "20260514-0-4711-c5e03a9". It returns "" if the alert doesn't come from a file.
 func (a *Alert) Place() string {
 	if a.File == "" {

@@ -68,7 +68,7 @@ func (m *message) linkText() string {
 	return "Open the alerts"
 }
 
-// searchFor returns the parameters with which the page lists a node's folded alerts. device is that
+// searchFor returns the parameters with which the web UI lists a node's folded alerts. device is that
 // of one of them.
 func searchFor(f *forward.Fold, node, device string) url.Values {
 	query := fmt.Sprintf("node:%s level:%d", quoteValue(node), f.Level)

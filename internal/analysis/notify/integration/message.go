@@ -19,7 +19,7 @@ type message struct {
 	*forward.Alert
 	record []byte // Alert.Record as valid UTF-8
 	root   cjson.Value
-	link   string // the alert on the operators' page; "" if there is no page
+	link   string // the alert in the web UI; "" if there is none
 	apiKey string
 }
 

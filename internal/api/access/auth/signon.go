@@ -116,7 +116,7 @@ func (s *Service) SignOnPage(ctx context.Context) string {
 }
 
 // BeginSignOn begins a sign-on, which any node can finish. With askAgain, the provider asks for
-// the person's credentials even if it has a session. The error is a *Refusal, or a *errcode.Error
+// the person's credentials even if it has a session. The error is a *Refusal, or an *errcode.Error
 // such as 6000 for an address that sends too much.
 func (s *Service) BeginSignOn(ctx context.Context, askAgain bool, from netip.Addr) (Departure, error) {
 	a, err := s.stepWithinLimits(ctx, dapi.Via{Address: ClientOf(from)}, signOnArgs{Client: from, AskAgain: askAgain})

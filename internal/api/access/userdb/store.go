@@ -165,7 +165,7 @@ func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {
 func (s *Store) Version() uint64 { return s.version.Load() }
 
 // Update calls fn in a transaction, which is durable when Update returns. It returns the
-// content after the change. If fn fails, nothing changes, and a *errcode.Error or one of
+// content after the change. If fn fails, nothing changes, and an *errcode.Error or one of
 // this package's errors is returned as it is. Other errors are those of Read. All
 // readers wait for fn, so it must not hash passwords or call the Store.
 func (s *Store) Update(ctx context.Context, fn func(*Tx) error) (after *Snapshot, err error) {

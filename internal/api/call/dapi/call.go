@@ -22,7 +22,7 @@ import (
 // Handle answers a request from a local program (the `dapi` command,
 // docs/internals/dapi.md#routing). It passes the answer to the send callback, in one or
 // more pieces; the answer counts against Config.AnswerBytes until send returns. Handle
-// returns send's error, the context's cause, or a *errcode.Error if the request is
+// returns send's error, the context's cause, or an *errcode.Error if the request is
 // malformed or the node is busy.
 func (m *Master) Handle(ctx context.Context, client string, request []byte, send func(answer ...[]byte) error) error {
 	return m.answerLocal(ctx, client, request, send)

@@ -83,7 +83,7 @@ var fields = map[string]func(r *Request, value json.RawMessage) error{
 }
 
 // DecodeRequest decodes a request of at most limit bytes. The result shares memory with
-// data, which the caller must not modify afterwards. The error is a *errcode.Error that
+// data, which the caller must not modify afterwards. The error is an *errcode.Error that
 // is safe to return to the request's sender.
 func DecodeRequest(data []byte, limit int) (*Request, error) {
 	object, err := result.ReadObject(data, result.Limits{Bytes: limit, Depth: maxDepth})

@@ -23,7 +23,7 @@ const logFile = "WAZUH_HOME/logs/cluster.log"
 // (docs/internals/dapi.md#errors-and-merging). An error forwarded from another node
 // keeps its own `dapi_errors`.
 //
-// A *errcode.Error keeps its class and code. Any other error becomes a generic error
+// An *errcode.Error keeps its class and code. Any other error becomes a generic error
 // 1000, because its text may contain details that the user must not see. So does an
 // error 1000 that has no extra message.
 func (o Origin) Blame(err error) *errcode.Error {

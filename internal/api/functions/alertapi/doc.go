@@ -1,4 +1,4 @@
-// Package alertapi searches the alerts of all nodes, for the page, the commands and the API
+// Package alertapi searches the alerts of all nodes, for the web UI, the commands and the API
 // (docs/internals/search.md).
 //
 // Alerts stay in the files of the node that raised them. Every node has a Store, which

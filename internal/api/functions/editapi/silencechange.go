@@ -113,8 +113,8 @@ func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 	return expired, next, err
 }
 
-// DeleteExpired deletes a silence that Expired has returned. It fails with errcode.FileChanged if a user
-// has prolonged or undone it meanwhile.
+// DeleteExpired deletes a silence that Expired has returned. It fails with errcode.FileChanged if a
+// user has prolonged or undone it meanwhile.
 func (a *API) DeleteExpired(s *Silence) error {
 	f := ruleFile(path.Base(s.Path))
 	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(f, s.Version))

@@ -1,5 +1,5 @@
 // Package fleetapi answers questions about all agents at once: their vulnerabilities, packages, ports,
-// systems and policy results. The page, the commands and the API share its answers.
+// systems and policy results. The web UI, the commands and the API share its answers.
 package fleetapi
 
 import (

@@ -18,8 +18,8 @@ const (
 	// smallBody is the number of bytes read from a body of unknown length before the server
 	// reserves memory for the maximum body size.
 	smallBody = 64 << 10
-	// largestForm limits the body of a request to the web page, which is read before the
-	// sender is authenticated. The page bounds the number of its editors' larger forms itself.
+	// largestForm limits the body of a request to the web UI, which is read before the
+	// sender is authenticated. The web UI bounds the number of its editors' larger forms itself.
 	largestForm = 64 << 10
 )
 

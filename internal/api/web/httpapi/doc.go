@@ -1,4 +1,4 @@
-// Package httpapi serves the HTTP API and the web page on one port (docs/api.md). It
+// Package httpapi serves the HTTP API and the web UI on one port (docs/api.md). It
 // authenticates the caller and reads the body; package operation does the rest.
 //
 //   - server.go opens the port, and stops it gracefully.

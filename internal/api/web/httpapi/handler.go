@@ -86,7 +86,7 @@ func (s *Server) maxRunning(conn *connection) int64 {
 	return int64(s.cfg.Limits.Requests)
 }
 
-// delegate passes a request to the web page or the API reference. These requests are exempt
+// delegate passes a request to the web UI or the API reference. These requests are exempt
 // from the rate limit, because an open page polls.
 func (s *Server) delegate(c *call, h http.Handler) {
 	c.level = slog.LevelDebug

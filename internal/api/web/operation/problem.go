@@ -31,7 +31,7 @@ func Refusal(status int, detail string) *Answer {
 	return Problem(&refusal{status, http.StatusText(status), detail})
 }
 
-// Problem returns the error answer for err. An error that isn't a *errcode.Error becomes
+// Problem returns the error answer for err. An error that isn't an *errcode.Error becomes
 // error 1000 without its text, which may hold details that a client must not see.
 func Problem(err error) *Answer { return problem(err, pathCutter{}) }
 

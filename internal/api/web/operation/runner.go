@@ -175,7 +175,7 @@ func deprecationHeader(op *contract.Operation) http.Header {
 
 // Do is like Run, for callers in this process. target is an escaped path with its query. Do
 // decodes the JSON answer into v, or stores the body as it is if v is a *string or a
-// *[]byte. v may be nil. An error answer is returned as a *errcode.Error, whose Code is 0 if
+// *[]byte. v may be nil. An error answer is returned as an *errcode.Error, whose Code is 0 if
 // the request violates the contract. Do refuses the logins, as it checks no password.
 func (r *Runner) Do(ctx context.Context, who auth.Identity, method, target string, body []byte, v any) error {
 	escaped, rawQuery, _ := strings.Cut(target, "?")

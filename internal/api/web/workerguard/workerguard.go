@@ -101,7 +101,7 @@ func asSearcher(user rbac.Permissions, _ *dapi.Request) (rbac.Permissions, error
 	return alertapi.Narrow(user)
 }
 
-// asSurveyor lets any user's page have the state of nodes and files, which it filters itself.
+// asSurveyor lets the web UI of any worker have the state of nodes and files, which it filters itself.
 func asSurveyor(rbac.Permissions, *dapi.Request) (rbac.Permissions, error) {
 	return clusterview.Reader()
 }

@@ -1,4 +1,4 @@
-// Package clusterview collects the state of the whole cluster for the operators' web page, so
+// Package clusterview collects the state of the whole cluster for the web UI, so
 // every node shows the same facts (docs/internals/page.md#nodes-and-files).
 //
 // The master knows its workers and their files, and asks each Testudo worker for its
@@ -140,7 +140,7 @@ func function[A, R any](name string, kind dapi.RequestType, run func(context.Con
 
 // ask calls one of the functions on the named node, or on the master if node is empty.
 func ask[R any](ctx context.Context, s *Service, node, name string, args any) (answer R, err error) {
-	// Require only wazuh-clusterd (this process), because the page must work while other
+	// Require only wazuh-clusterd (this process), because the web UI must work while other
 	// daemons are down.
 	r := &dapi.Request{Function: dapi.Callable(module, name), Type: dapi.LocalMaster, Services: []string{"wazuh-clusterd"}}
 	if r.Permissions, err = Reader(); err != nil {

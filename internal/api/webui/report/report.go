@@ -1,4 +1,4 @@
-// Package report collects the facts of the printable report (docs/reference/report.md). The page and
+// Package report collects the facts of the printable report (docs/reference/report.md). The web UI and
 // "testudo report" differ only in their Cluster. Package webui renders the result.
 package report
 

@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Logins travel like forwarded events, but need no setting, and the master's reply is a batch of answers
-// (docs/internals/extensions.md#logins).
+// Logins travel like forwarded events, but need no setting, and the master's reply is a batch of
+// answers (docs/internals/extensions.md#logins).
 
 // loginsLost means that a worker has dropped logins that the master should have counted.
 var loginsLost = status.Declaration{

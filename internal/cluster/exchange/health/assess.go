@@ -98,7 +98,7 @@ func ListNodes(names []string) string {
 	return strings.Join(names, ", ")
 }
 
-// Assessment is the verdict on a cluster. The page, "status", "doctor" and the cluster's alerts
+// Assessment is the verdict on a cluster. The web UI, "status", "doctor" and the cluster's alerts
 // all show it, and don't judge for themselves.
 type Assessment struct {
 	Nodes    map[string]Standing

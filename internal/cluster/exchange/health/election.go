@@ -18,7 +18,7 @@ const (
 )
 
 // Election says who the master is, since when and why, as one master-eligible node sees it.
-// The commands, /readyz and the web page all show these texts.
+// The commands, /readyz and the web UI all show these texts.
 type Election struct {
 	// Summary is one or two sentences. It omits the time in Since, so that each caller can
 	// format that itself.

@@ -35,7 +35,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 }
 
 // Nodes returns the nodes that f selects. total is their number before f.Offset and
-// f.Limit are applied. The error is a *errcode.Error.
+// f.Limit are applied. The error is an *errcode.Error.
 func (m *Master) Nodes(f NodeFilter) (nodes []Node, total int, err error) {
 	members := m.cfg.Members()
 	all := make([]Node, 0, len(members)+1)
@@ -54,7 +54,7 @@ func nodeOf(w *member.Member) Node {
 	return Node{Name: w.Name, Type: w.Type, Version: w.Version, Address: w.Address}
 }
 
-// GetNodes answers get_nodes with JSON. The error is a *errcode.Error.
+// GetNodes answers get_nodes with JSON. The error is an *errcode.Error.
 func (m *Master) GetNodes(_ context.Context, filter []byte) ([]byte, error) {
 	f, err := m.nodeFilter(filter)
 	if err != nil {
@@ -114,7 +114,7 @@ func (m *Master) Health(f HealthFilter) Health {
 	return h
 }
 
-// GetHealth answers get_health with JSON. The error is a *errcode.Error.
+// GetHealth answers get_health with JSON. The error is an *errcode.Error.
 func (m *Master) GetHealth(_ context.Context, filter []byte) ([]byte, error) {
 	f, err := ParseHealthFilter(filter)
 	if err != nil {

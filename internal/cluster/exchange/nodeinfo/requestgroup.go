@@ -39,7 +39,7 @@ func (w *waiters) end(answer []byte, err error) {
 }
 
 // ask returns the master's answer to q. The answer may be shared and must not be
-// modified. The error is a *errcode.Error.
+// modified. The error is an *errcode.Error.
 func (s *requestGroup) ask(ctx context.Context, q requestKey) ([]byte, error) {
 	w := s.join(q)
 	select {

@@ -39,12 +39,12 @@ func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]by
 	return w.requests.ask(ctx, q)
 }
 
-// GetNodes returns the master's answer to get_nodes. The error is a *errcode.Error.
+// GetNodes returns the master's answer to get_nodes. The error is an *errcode.Error.
 func (w *Worker) GetNodes(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdNodes, filter)
 }
 
-// GetHealth returns the master's answer to get_health. The error is a *errcode.Error.
+// GetHealth returns the master's answer to get_health. The error is an *errcode.Error.
 func (w *Worker) GetHealth(ctx context.Context, filter []byte) ([]byte, error) {
 	return w.ask(ctx, cmdHealth, filter)
 }

@@ -25,8 +25,8 @@ import (
 )
 
 // Set maps paths in the home to the contents of files, which must not be modified. The exported
-// functions take and return the shared form, without own values (see package localsettings). Installing a
-// Set without any file of ruleset/ leaves that directory unchanged.
+// functions take and return the shared form, without own values (see package localsettings).
+// Installing a Set without any file of ruleset/ leaves that directory unchanged.
 type Set map[string][]byte
 
 // The limits of a Set.
