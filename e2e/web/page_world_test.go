@@ -53,7 +53,7 @@ type world struct {
 	log         []string
 	groups      []string
 	alerts      *alertapi.Cluster
-	calls       map[string]int // number of calls, by API operation or survey method
+	calls       map[string]int // number of calls, by API operation or method of webui.ClusterView
 }
 
 const worldPassword = "correct horse"
@@ -229,7 +229,7 @@ func (w *world) Log(context.Context, string, string) ([]string, error) { return 
 func (w *world) handler(secret string) *webui.Handler {
 	return webui.New(webui.Config{
 		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret,
-		Survey: w, Auth: w, API: w, Alerts: w.alerts, Log: slog.New(slog.DiscardHandler),
+		ClusterView: w, Auth: w, API: w, Alerts: w.alerts, Log: slog.New(slog.DiscardHandler),
 	})
 }
 

@@ -67,7 +67,7 @@ func newHTTPAPI(
 		Version:       buildinfo.Version(),
 		Secret:        cfg.Cluster.Key.Reveal(),
 		MastersSecret: tokens.PageSecret,
-		Survey:        roles,
+		ClusterView:   roles,
 		Auth:          tokens,
 		SignOn:        tokens,
 		API:           operations,

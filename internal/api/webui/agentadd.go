@@ -77,6 +77,6 @@ func (h *Handler) addAgent(r *request) (content, error) {
 }
 
 func (h *Handler) hasOtherNodes(r *request) bool {
-	all, err := h.surveys.get(r.Context(), "", h.cfg.Survey.Cluster)
+	all, err := h.clusters.get(r.Context(), "", h.cfg.ClusterView.Cluster)
 	return err == nil && len(all.Nodes) > 1
 }

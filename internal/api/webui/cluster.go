@@ -10,14 +10,14 @@ import (
 	"testudo/internal/cluster/exchange/health"
 )
 
-// Survey provides the state of the cluster. [clusterview.Service] implements it.
-type Survey interface {
+// ClusterView provides the state of the cluster. [clusterview.Service] implements it.
+type ClusterView interface {
 	Cluster(ctx context.Context) (*clusterview.Cluster, error)
 	Files(ctx context.Context, q clusterview.FileQuery, basic bool) (clusterview.Files, error)
 	Log(ctx context.Context, node, about string) ([]string, error)
 }
 
-// cluster is the part of a survey that one user may see.
+// cluster is the part of the cluster's state that one user may see.
 type cluster struct {
 	clusterview.Cluster
 	Here    string // the name of this node
@@ -34,7 +34,7 @@ func (r *request) mayReadNode(name string) bool {
 
 // cluster returns the nodes that the user may see, which may be none.
 func (h *Handler) cluster(r *request) (*cluster, error) {
-	all, err := h.surveys.get(r.Context(), "", h.cfg.Survey.Cluster)
+	all, err := h.clusters.get(r.Context(), "", h.cfg.ClusterView.Cluster)
 	if err != nil {
 		return nil, err
 	}

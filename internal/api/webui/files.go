@@ -29,7 +29,7 @@ type fileRow struct {
 // files returns the state of files, regardless of the user's permissions.
 func (h *Handler) files(r *request, q clusterview.FileQuery, basic bool) (clusterview.Files, error) {
 	key := q.Behind + "\n" + strings.Join(q.Prefixes, "\n")
-	return h.fileLists.get(r.Context(), key, func(ctx context.Context) (clusterview.Files, error) { return h.cfg.Survey.Files(ctx, q, basic) })
+	return h.fileLists.get(r.Context(), key, func(ctx context.Context) (clusterview.Files, error) { return h.cfg.ClusterView.Files(ctx, q, basic) })
 }
 
 // mayKnowFile reports whether the user may see that a synchronised file exists.

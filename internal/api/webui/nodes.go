@@ -184,7 +184,7 @@ func (h *Handler) addLog(r *request, data *nodeData) {
 		return
 	}
 	lines, err := h.logs.get(r.Context(), data.LogOf+"/"+about, func(ctx context.Context) ([]string, error) {
-		return h.cfg.Survey.Log(ctx, data.LogOf, about)
+		return h.cfg.ClusterView.Log(ctx, data.LogOf, about)
 	})
 	data.Log, data.LogFailed = lines, err != nil
 }

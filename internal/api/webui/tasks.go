@@ -71,7 +71,7 @@ func (c *cluster) noMasterTasks() []task {
 	}}}
 }
 
-// task renders a problem. For some problems, the survey has more details.
+// task renders a problem. For some problems, the cluster's state has more details.
 func (c *cluster) task(p health.Problem) task {
 	t := plainTask(p)
 	n := c.Find(p.Node)

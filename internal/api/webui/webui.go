@@ -65,19 +65,19 @@ type Config struct {
 	Analysis Analysis              // nil if another program analyses events
 	Settings func() *config.Config // returns the settings in force
 
-	Survey Survey
-	Auth   Auth
-	SignOn SignOn // may be nil
-	API    Operations
-	Calls  dapi.Caller // for the questions about the fleet
-	Alerts *alertapi.Cluster
-	Audit  *audit.Log // may be nil
-	Log    *slog.Logger
+	ClusterView ClusterView
+	Auth        Auth
+	SignOn      SignOn // may be nil
+	API         Operations
+	Calls       dapi.Caller // for the questions about the fleet
+	Alerts      *alertapi.Cluster
+	Audit       *audit.Log // may be nil
+	Log         *slog.Logger
 }
 
 // Handler serves the web UI. It is safe for concurrent use.
 type Handler struct {
-	surveys    shared[*clusterview.Cluster]
+	clusters   shared[*clusterview.Cluster]
 	fileLists  shared[clusterview.Files]
 	logs       shared[[]string]
 	totals     shared[*agentTotals]

@@ -87,8 +87,8 @@ var pageCalls = map[string]pageCall{
 	"testudo.alerts.follow":    {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
 	"testudo.alerts.search":    {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
 	"testudo.alerts.get_alert": {dapi.DistributedMaster, []string{"node_id", "position"}, asSearcher},
-	"testudo.survey.cluster":   {dapi.LocalMaster, nil, asSurveyor},
-	"testudo.survey.files":     {dapi.LocalMaster, []string{"prefixes", "behind"}, asSurveyor},
+	"testudo.survey.cluster":   {dapi.LocalMaster, nil, asClusterViewer},
+	"testudo.survey.files":     {dapi.LocalMaster, []string{"prefixes", "behind"}, asClusterViewer},
 	"testudo.survey.log":       {dapi.DistributedMaster, []string{"node_id", "about"}, asLogReader},
 
 	"testudo.inbox.get_status":    {dapi.LocalMaster, nil, asSearcher},
@@ -101,8 +101,8 @@ func asSearcher(user rbac.Permissions, _ *dapi.Request) (rbac.Permissions, error
 	return alertapi.Narrow(user)
 }
 
-// asSurveyor lets the web UI of any worker have the state of nodes and files, which it filters itself.
-func asSurveyor(rbac.Permissions, *dapi.Request) (rbac.Permissions, error) {
+// asClusterViewer lets the web UI of any worker have the state of nodes and files, which it filters itself.
+func asClusterViewer(rbac.Permissions, *dapi.Request) (rbac.Permissions, error) {
 	return clusterview.Reader()
 }
 

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	// reuseFor is how long the master caches a survey for all nodes that ask.
+	// reuseFor is how long the master caches a snapshot for all nodes that ask.
 	reuseFor = time.Second
-	// surveyTimeout bounds a survey on the master, whose database may be stuck.
-	surveyTimeout = 10 * time.Second
+	// snapshotTimeout bounds a snapshot on the master, whose database may be stuck.
+	snapshotTimeout = 10 * time.Second
 	// maxAsked is the maximum number of workers that the master queries concurrently.
 	maxAsked = 32
 )
@@ -29,12 +29,12 @@ type Cluster struct {
 
 	// Reports are the same that "testudo status" gets on this node, for health.Assess.
 	Reports []health.Report `json:"-"`
-	// Basic means that the master doesn't support surveys, as with Wazuh 4.7.5. The Nodes
+	// Basic means that the master doesn't support these functions, as with Wazuh 4.7.5. The Nodes
 	// field then omits disconnected workers, the state of files, and the vitals of other
 	// nodes.
 	Basic bool `json:"-"`
 	// NoMaster is set if this worker can't reach its master. The other nodes then come from
-	// the last survey, if there was one, and have the state health.Unknown.
+	// the last snapshot, if there was one, and have the state health.Unknown.
 	NoMaster *Outage `json:"-"`
 }
 
@@ -103,7 +103,7 @@ func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
 	var reports []health.Report
 	var asking sync.WaitGroup
 	asking.Go(func() { reports = s.cfg.Reports(context.WithoutCancel(ctx)) }) // a cancelled request would call all workers silent
-	shared, err := s.survey(ctx)
+	shared, err := s.snapshot(ctx)
 	asking.Wait()
 	if err != nil {
 		return nil, err
@@ -113,19 +113,19 @@ func (s *Service) Cluster(ctx context.Context) (*Cluster, error) {
 	return &c, nil
 }
 
-// survey is like Cluster, but leaves out the reports.
-func (s *Service) survey(ctx context.Context) (*Cluster, error) {
+// snapshot is like Cluster, but leaves out the reports.
+func (s *Service) snapshot(ctx context.Context) (*Cluster, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.cfg.Master == nil {
 		return s.fromMaster(ctx), nil
 	}
 	if s.last == nil || time.Since(s.last.At) > reuseFor {
-		// Don't cancel the survey when the caller's request ends, because other callers
+		// Don't cancel the snapshot when the caller's request ends, because other callers
 		// wait for the result.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), surveyTimeout)
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), snapshotTimeout)
 		defer cancel()
-		c, err := s.surveyWorkers(ctx)
+		c, err := s.takeSnapshot(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -134,8 +134,8 @@ func (s *Service) survey(ctx context.Context) (*Cluster, error) {
 	return s.last, nil
 }
 
-// surveyWorkers gathers the state of the cluster's nodes. It runs on the master.
-func (s *Service) surveyWorkers(ctx context.Context) (*Cluster, error) {
+// takeSnapshot gathers the state of the cluster's nodes. It runs on the master.
+func (s *Service) takeSnapshot(ctx context.Context) (*Cluster, error) {
 	nodes, err := s.cfg.Health(ctx)
 	if err != nil {
 		return nil, err
@@ -257,7 +257,7 @@ func (s *Service) fromMaster(ctx context.Context) *Cluster {
 }
 
 // withoutMaster builds the state of the cluster on a worker that can't reach its master,
-// from its own vitals and the last survey.
+// from its own vitals and the last snapshot.
 func (s *Service) withoutMaster(outage Outage) *Cluster {
 	c := &Cluster{At: time.Now(), NoMaster: &outage}
 	if s.last != nil {
@@ -271,7 +271,7 @@ func (s *Service) withoutMaster(outage Outage) *Cluster {
 	c.sort()
 	s.addOwnVitals(c)
 	own := c.Find(s.cfg.Node)
-	if e := own.Vitals.Election; e != nil { // take the master from the election: it may have changed since the last survey
+	if e := own.Vitals.Election; e != nil { // take the master from the election: it may have changed since the last snapshot
 		for i := range c.Nodes {
 			c.Nodes[i].Master = c.Nodes[i].Name == e.Master
 		}

@@ -73,8 +73,8 @@ type Service struct {
 	started time.Time
 	meter   *meter
 
-	mu   sync.Mutex // held during a survey
-	last *Cluster   // the latest survey to which the master contributed; may be nil
+	mu   sync.Mutex // held during a snapshot
+	last *Cluster   // the latest snapshot to which the master contributed; may be nil
 }
 
 // New returns the Service of a node. The caller must call Run.
@@ -96,7 +96,7 @@ func (s *Service) Functions() []dapi.Function {
 			if s.cfg.Master == nil {
 				return nil, errNotMaster
 			}
-			return s.survey(ctx)
+			return s.snapshot(ctx)
 		}),
 		function("files", dapi.LocalMaster, s.readFiles),
 	}
@@ -104,7 +104,7 @@ func (s *Service) Functions() []dapi.Function {
 
 var errNotMaster = errcode.New(errcode.Unspecified, "only the master knows all nodes")
 
-// needs lists the permissions that every survey function requires. The caller must have
+// needs lists the permissions that every function of this package requires. The caller must have
 // them for all resources, because the results aren't filtered.
 var needs = []dapi.Permission{
 	{Action: "cluster:read", Resource: "node:id"}, {Action: "group:read", Resource: "group:id"},
@@ -112,7 +112,7 @@ var needs = []dapi.Permission{
 	{Action: "lists:read", Resource: "list:file"},
 }
 
-// Reader returns the permissions that a node uses to call the survey functions. They allow
+// Reader returns the permissions that a node uses to call these functions. They allow
 // exactly the actions that those functions need.
 var Reader = sync.OnceValues(func() (rbac.Permissions, error) {
 	text := `{"rbac_mode":"white"`

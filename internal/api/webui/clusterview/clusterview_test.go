@@ -108,7 +108,7 @@ func TestCluster_MasterAsksOnlyTestudoWorkers(t *testing.T) {
 			Reports: func() []health.Report { return []health.Report{{Node: "alien", State: health.Refused, Since: &now}} },
 		}
 		want := []string{"m well with vitals", "alien refused", "frozen well", "lost gone", "old well", "w1 well with vitals", "wazuh well"}
-		for range 2 { // the second survey reuses the first
+		for range 2 { // the second snapshot reuses the first
 			c, err := s.Cluster(t.Context())
 			check.Must(t, err)
 			if diff := cmp.Diff(want, describe(c)); diff != "" {

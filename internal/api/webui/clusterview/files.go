@@ -38,7 +38,7 @@ type Files struct {
 	List      []File `json:"list"`      // sorted by path
 	Truncated bool   `json:"truncated"` // more files match than List holds
 	// Local is true if List describes only a worker's own copies of the files, because the
-	// master doesn't support surveys. Nothing is known about other nodes then.
+	// master doesn't support this package's functions. Nothing is known about other nodes then.
 	Local bool `json:"local"`
 }
 
