@@ -156,7 +156,7 @@ var (
 // Keeper does the daily work of one home.
 type Keeper struct {
 	options  Options
-	finisher *worker // of finishJob
+	finisher *worker // worker of finishJob
 }
 
 // NewKeeper returns a Keeper. It changes no file.

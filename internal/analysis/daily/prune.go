@@ -30,7 +30,7 @@ type Plan struct {
 	Limits  []config.Limit `json:"limits"`
 	Waiting []config.Limit `json:"waiting,omitempty"` // the limits that aren't in force until they are confirmed
 	Heaps   []Heap         `json:"files"`
-	Stored  int64          `json:"stored_bytes"`         // of all dated files, before the deletion
+	Stored  int64          `json:"stored_bytes"`         // size of all dated files, before the deletion
 	IsOver  bool           `json:"over_limit,omitempty"` // the open files alone exceed the limit of size
 }
 

@@ -76,7 +76,7 @@ type notices struct {
 
 // retention is the state that the deletion of old days keeps between rounds.
 type retention struct {
-	last, next notices              // of the previous round, and of the running one
+	last, next notices              // notices of the previous round, and of the running one
 	saved      map[string]time.Time // what layout.RetentionNotices holds
 	lostAt     map[string]time.Time // the latest deletion of an unfinished file, by destination
 	warned     []string             // the destinations for which expiringCondition may be raised

@@ -25,13 +25,13 @@ type analyser struct {
 	meter   pcre.Meter
 	event   event.Event
 
-	ticket       spool.Ticket // of the current message
-	job          *job         // of the current message; may be nil
+	ticket       spool.Ticket // ticket of the current message
+	job          *job         // job of the current message; may be nil
 	isAttempt    bool         // the spool counts a crash against that message; see spool.Spool.BeginReplay
 	hasMoreParts bool         // the message has further events
 
 	events      []spool.Event // the unfinished part of the batch
-	jobs        []*job        // of the events that haven't begun; see prepareBatch
+	jobs        []*job        // jobs of the events that haven't begun; see prepareBatch
 	isPaused    bool          // within the first of the events
 	searchBytes int           // the memory of the paused search
 

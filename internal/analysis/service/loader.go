@@ -44,7 +44,7 @@ type loader struct {
 	settings  ruleset.Settings
 	confStamp ruleset.FileStamp // state of ossec.conf when the settings above were read from it
 
-	files         *filewatch.Watch // of the files in seen
+	files         *filewatch.Watch // watch of the files in seen
 	seen          files            // state of the files at the last poll
 	seenAt        time.Time        // when that state was first seen
 	changingSince time.Time        // time of the first change since the last load; zero if none

@@ -137,7 +137,7 @@ type Service struct {
 
 	spool     *spool.Spool
 	workers   []*worker
-	jobs      sync.Pool // of *job
+	jobs      sync.Pool // pool of *job
 	sources   *source.Table
 	cluster   clusterCounter
 	limit     *limiter

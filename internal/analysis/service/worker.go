@@ -40,7 +40,7 @@ type worker struct {
 
 	isResting atomic.Bool    // it waits for events, so a team may borrow it
 	preparer  *engine.Worker // nil until it has been in a team
-	preparing pcre.Meter     // of preparer
+	preparing pcre.Meter     // meter of preparer
 	judged    []*job         // events that wait for writeJudged, in their order
 
 	size        int         // events in the next batch; below limit after a batch has ended early

@@ -41,7 +41,7 @@ type commitLog struct {
 
 	mu      sync.Mutex
 	files   [2]*os.File // nil until they are needed
-	number  uint64      // of the last commit
+	number  uint64      // number of the last commit
 	pending []Output    // outputs of the last commit before Open, until Recover has completed them
 	buffer  []byte
 	memory  memoryLog

@@ -61,9 +61,9 @@ type found struct {
 type loader struct {
 	events   []found
 	notes    []record // their texts are copies
-	finished []Ticket // of the last commit
+	finished []Ticket // finished events of the last commit
 	names    []string
-	indexes  map[string]int // of names
+	indexes  map[string]int // position of each name in names
 }
 
 func (s *Spool) load() error {

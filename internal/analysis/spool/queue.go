@@ -114,7 +114,7 @@ type Batch struct {
 	HasBusySender bool
 
 	taken []taken
-	text  []byte // of all events; a new one for each batch would keep the garbage collector busy
+	text  []byte // text of all events; a new one for each batch would keep the garbage collector busy
 }
 
 // taken is an entry with the data of its segment.

@@ -105,7 +105,7 @@ func (h *Handler) agentReport(r *request) (content, error) {
 // systemPart is one section of the view "System".
 type systemPart struct {
 	Title   string
-	table   string // of the inventory
+	table   string // table of the inventory
 	Columns []column
 	Items   []dataItem
 	Total   int

@@ -27,7 +27,7 @@ type alertPage struct {
 	Thread      *groupThread // nil for an archived event
 	Silence     string       // the URL of "Silence this"; empty if it isn't offered
 
-	values map[string][]string // of all fields, by path
+	values map[string][]string // values of all fields, by path
 }
 
 var errNoAlert = &problem{http.StatusNotFound, "There is no such alert.",

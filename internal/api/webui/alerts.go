@@ -80,7 +80,7 @@ type topTable struct {
 type topRow struct {
 	alertapi.Value
 	Choice template.HTML
-	Share  int // of all matches, in percent
+	Share  int // share of all matches, in percent
 }
 
 // TopTables returns a table for each field that was counted.

@@ -14,7 +14,7 @@ type destinationRow struct {
 	forward.Status
 	Node  string // "" on the node's own view
 	State state
-	Age   string // of the oldest waiting alert; "" if none waits
+	Age   string // age of the oldest waiting alert; "" if none waits
 	Lost  string
 }
 

@@ -33,7 +33,7 @@ func editorPath(file string) string {
 type draft struct {
 	Action  string // the form's URL
 	Text    string
-	Version string // of the file that the edit began with
+	Version string // version of the file that the edit began with
 	Base    string // the file's text at that version; in base64, because browsers change the line ends in a form
 }
 

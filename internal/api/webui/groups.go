@@ -31,7 +31,7 @@ type groupsData struct {
 	Previous, Next string // URLs; empty on the first and last page
 
 	MayCreate        bool
-	NewName, Problem string // of a group that couldn't be created
+	NewName, Problem string // name and error of a group that couldn't be created
 }
 
 // groupRow is a group with its files.

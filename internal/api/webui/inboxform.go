@@ -22,7 +22,7 @@ type inboxForm struct {
 	Back         string // the URL to return to
 	AfterClose   string // takes the place of Back after a closing
 	Reason, Text string
-	Tickets      []string // of the groups that are chosen already
+	Tickets      []string // tickets of the groups that are chosen already
 }
 
 // newInboxForm returns an empty form, or nil if the user may change no group.

@@ -39,7 +39,7 @@ type silencePage struct {
 	Affected []ruleRow
 	Hidden   int // affected rules that the user may not read
 
-	reference string // of the alert, as the API takes it
+	reference string // reference of the alert, as the API takes it
 }
 
 // Expiries returns the choices for Expires.
@@ -63,7 +63,7 @@ func (c silenceChoice) Label() string {
 // exception is in use.
 type silenceOutcome struct {
 	Title, Text string
-	File        string // of the saved exception
+	File        string // file of the saved exception
 	By          int    // the rule to look at, or 0
 }
 

@@ -36,7 +36,7 @@ type silencesPage struct {
 
 type silenceRow struct {
 	editapi.Silence
-	Description        string // of the silenced rule
+	Description        string // description of the silenced rule
 	MayUndo, MayChange bool
 }
 

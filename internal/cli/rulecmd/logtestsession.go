@@ -25,7 +25,7 @@ type logtestSession struct {
 	Logtest
 	client  *linetest.Session
 	partial string       // the first lines of a Windows event; see joinEventLines
-	span    logtime.Span // of the lines since the last finish
+	span    logtime.Span // time span of the lines since the last finish
 }
 
 // open starts a session with the ruleset that the flags select.

@@ -19,7 +19,7 @@ const restoreVersion = 1
 type Restore struct {
 	Version  int       `json:"version"`
 	Node     string    `json:"node"`
-	Made     time.Time `json:"made"` // of the backup, rounded down to a second
+	Made     time.Time `json:"made"` // time of the backup, rounded down to a second
 	Restored time.Time `json:"restored"`
 	// HasRecords is set for a fixed master, whose records come from the same backup.
 	HasRecords bool `json:"has_records,omitempty"`

@@ -127,7 +127,7 @@ type Shelf struct {
 	restoredAt int64 // 0 if restore is nil
 
 	mu      sync.Mutex
-	watch   *filewatch.Watch // of the directories and the older files
+	watch   *filewatch.Watch // watch of the directories and the older files
 	listed  time.Time        // when relist last read the directories
 	ids     []dayfile.ID     // the keys of files, the oldest first
 	older   lastDigest

@@ -73,7 +73,7 @@ func remedyFor(err error) string {
 type Status struct {
 	URL      string            `json:"url"`
 	Time     string            `json:"time"`
-	Last     Saved             `json:"last,omitzero"` // of this node
+	Last     Saved             `json:"last,omitzero"` // latest backup of this node
 	Failures map[string]uint64 `json:"failures"`      // by cause
 }
 

@@ -64,7 +64,7 @@ type Store struct {
 	isMaster bool
 	record   record
 	feeds    *feed.Set
-	listing  string // of the directory, when feeds was opened
+	listing  string // listing of the directory, when feeds was opened
 	failures logging.Recurring
 }
 

@@ -30,7 +30,7 @@ type Supplier struct {
 	Pacer     *throttle.Pacer                         // paces the compiler
 	Health    *status.Board                           // a scope of its own
 
-	maxSilence time.Duration // of a server; zero means defaultSilence
+	maxSilence time.Duration // longest silence of a server; zero means defaultSilence
 
 	mu        sync.Mutex
 	isStopped bool
@@ -46,7 +46,7 @@ type job struct {
 	served int                // the value of asked when the last finished attempt began
 	force  bool
 
-	err      error // of the last attempt
+	err      error // error of the last attempt
 	failed   int   // the number of failed attempts in a row
 	retry    time.Time
 	failures logging.Recurring

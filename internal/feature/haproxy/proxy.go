@@ -44,7 +44,7 @@ type proxy struct {
 
 	rivals   []string // other frontends on the agents' port
 	servers  []Server
-	binds    []bind        // of all frontends
+	binds    []bind        // binds of all frontends
 	hardStop time.Duration // 0 if it isn't set
 }
 

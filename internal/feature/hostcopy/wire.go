@@ -38,7 +38,7 @@ type request struct {
 	topic     hostfacts.Topics
 	patience  time.Duration
 	ids       []agent.ID
-	revisions []uint64 // of the master's copies; 0 for none
+	revisions []uint64 // revisions of the master's copies; 0 for none
 }
 
 func (r request) encode() []byte {

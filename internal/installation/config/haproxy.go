@@ -21,7 +21,7 @@ const haproxySection = "haproxy_helper"
 // HAProxy is the section <haproxy_helper> of <cluster> (docs/reference/haproxy.md#settings).
 type HAProxy struct {
 	Disabled          bool
-	Address, Protocol string // of the Data Plane API, as are Port, User and Password
+	Address, Protocol string // these, Port, User and Password belong to the Data Plane API
 	Port              int
 	User              string
 	Password          Secret

@@ -22,7 +22,7 @@ const MaxRetentionDays = 36500
 type RetentionSettings struct {
 	AlertDays, ArchiveDays, FirewallDays int // past days whose files are kept
 
-	MaxSize SizeLimit // of all these files on one disk
+	MaxSize SizeLimit // limit for all these files on one disk
 }
 
 // SizeLimit is a size such as "50GiB", or a share of a disk such as "70%". "" and "0" are no limit.

@@ -36,8 +36,8 @@ type content struct {
 	kinds   []Kind
 	indexes [fields]index
 	summary Summary         // without Size, Unterminated and Checksum
-	lines   bucketsum.Table // of the lines that aren't Dead, wherever they are
-	places  bucketsum.Table // of all lines with their offsets
+	lines   bucketsum.Table // checksums of the lines that aren't Dead, wherever they are
+	places  bucketsum.Table // checksums of all lines with their offsets
 }
 
 // view returns data as a string without copying it. The string must not outlive a change of data.

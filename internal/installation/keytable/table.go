@@ -53,7 +53,7 @@ type Table struct {
 
 	mu       sync.Mutex
 	state    State
-	checksum uint64 // of state.Text when state.Version was set
+	checksum uint64 // checksum of state.Text when state.Version was set
 	changed  wakeup.Broadcast
 }
 

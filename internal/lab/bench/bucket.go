@@ -24,9 +24,9 @@ import (
 // BucketOptions configures Bucket.
 type BucketOptions struct {
 	Alerts, Days int           // to search; 0 alerts leaves the searches out
-	Latency      time.Duration // of each request of a search
-	Mix          string        // of the events whose alerts are uploaded
-	Time         time.Duration // of each load, and between two uploads; 0 leaves the loads out
+	Latency      time.Duration // latency of each request of a search
+	Mix          string        // mix of the events whose alerts are uploaded
+	Time         time.Duration // duration of each load, and between two uploads; 0 leaves the loads out
 	Dir          string        // directory in which the nodes are installed; "" for a temporary one
 
 	Progress func(text string) // may be nil

@@ -38,7 +38,7 @@ type load struct {
 
 	rate  int           // events a second from all agents
 	burst int           // events that an agent sends at once
-	time  time.Duration // of a run that isn't a flood
+	time  time.Duration // duration of a run that isn't a flood
 }
 
 const agentsMix = "sshd:20,sudo:8,noise:14,web:30,security:20,syscheck:8"

@@ -26,7 +26,7 @@ type comparedDay struct {
 	keys []agent.Key
 
 	sides    []*side // Wazuh, if there is one, and Testudo
-	seed     uint64  // of the last events
+	seed     uint64  // seed of the last events
 	cleanups []func() error
 }
 

@@ -44,7 +44,7 @@ type CompareResult struct {
 	Sent     int   `json:"sent"`
 	Analysed int   `json:"analysed"`
 	Alerts   int   `json:"alerts"`
-	Bytes    int64 `json:"bytes"` // of alerts.json and alerts.log
+	Bytes    int64 `json:"bytes"` // size of alerts.json and alerts.log
 }
 
 func (r *CompareResult) addRun(us float64, took time.Duration) {

@@ -22,7 +22,7 @@ import (
 type scaleCluster struct {
 	*scaleBench
 	*localcluster.Cluster
-	idle     cost // of the master while nothing changes
+	idle     cost // cost of the master while nothing changes
 	enrolled int  // number of attempts to enrol
 }
 

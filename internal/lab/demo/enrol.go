@@ -143,7 +143,7 @@ type liveAgent struct {
 	key           agent.Key
 	stop          func()
 	nodes         []*localcluster.Node
-	node          atomic.Pointer[localcluster.Node] // of the latest connection
+	node          atomic.Pointer[localcluster.Node] // node of the latest connection
 	starts, stops atomic.Int64                      // connections made and ended
 }
 

@@ -19,7 +19,7 @@ const Bucket = "testudo"
 
 // Policy says what keys may do. The zero value allows everything.
 type Policy struct {
-	Prefix  string // of the objects that the keys may touch
+	Prefix  string // prefix of the objects that the keys may touch
 	AddOnly bool   // only s3:PutObject
 	Token   string // the session token that requests must have
 }
@@ -62,7 +62,7 @@ type Server struct {
 	changed   chan struct{} // Set closes it
 	grants    map[string]grant
 	objects   map[string]object
-	keys      []string // of objects, sorted
+	keys      []string // keys of objects, sorted
 	uploads   map[string]map[int][]byte
 	rewritten []string
 	counts    Counts

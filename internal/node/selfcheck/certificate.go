@@ -38,7 +38,7 @@ var (
 // Certificate is a file with a certificate that the node needs.
 type Certificate struct {
 	File   string // as the settings name it
-	Effect string // of its expiry
+	Effect string // effect of its expiry
 	certificate.Info
 }
 

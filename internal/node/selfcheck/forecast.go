@@ -61,7 +61,7 @@ func steadyGrowth(samples []sample) float64 {
 type forecaster struct {
 	growth   map[uint64]daily.Growth
 	measured time.Time
-	cost     time.Duration // of the last measurement
+	cost     time.Duration // duration of the last measurement
 	samples  map[uint64][]sample
 }
 
@@ -139,7 +139,7 @@ func (d Disk) remedy() string {
 
 // Forecast says how long the disks of a running node will last.
 type Forecast struct {
-	Days *diskreserve.Days `json:"disk_days,omitempty"` // of the disk that fills first; nil if unknown
+	Days *diskreserve.Days `json:"disk_days,omitempty"` // forecast of the disk that fills first; nil if unknown
 }
 
 func forecastOf(disks []Disk) (f Forecast) {

@@ -20,7 +20,7 @@ import (
 // So a command searches for these alerts again, and checks that it has found no others.
 type GroupID struct {
 	rule, agent string
-	state       inbox.State // of the list
+	state       inbox.State // state of the list
 	first, last int64       // in Unix milliseconds
 	count       int
 	name, owner string // checksums

@@ -70,7 +70,7 @@ func decodeOutcome(op *contract.Operation, text []byte) (ctl.Outcome, error) {
 type request struct {
 	path    string
 	query   url.Values
-	members ctl.Args // of the body
+	members ctl.Args // members of the body
 }
 
 // bind puts each argument where the contract says that the node takes it from. An argument that the

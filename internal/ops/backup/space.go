@@ -22,7 +22,7 @@ type volume struct {
 	free, blockSize int64
 	added           int64
 	transient       int64 // the largest replaced file, which exists twice for a moment
-	getsDays        bool  // of alerts, archives or firewall logs
+	getsDays        bool  // the volume gets days of alerts, archives or firewall logs
 }
 
 func (v *volume) inBlocks(size int64) int64 {

@@ -46,7 +46,7 @@ type Finding struct {
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`             // one sentence
 	Remedy   string   `json:"remedy,omitempty"` // one sentence; set unless Severity is Fine
-	Name     string   `json:"name,omitempty"`   // of the condition, if the running cluster reports it
+	Name     string   `json:"name,omitempty"`   // name of the condition, if the running cluster reports it
 
 	// A check sets these if a running node finds the same fault, so that it is reported once.
 	conditions []nodeCondition

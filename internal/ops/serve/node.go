@@ -36,7 +36,7 @@ import (
 // Node holds the options of a node that runs in this process.
 type Node struct {
 	Config      *config.Config
-	Problems    []config.Problem // of Config, for the log
+	Problems    []config.Problem // problems of Config, for the log
 	Failure     error            // why the node can't start with its files, if Config holds its last good settings
 	Debug       int              // 1 logs more, 2 even more
 	LogToStderr bool

@@ -22,7 +22,7 @@ import (
 type Readdress struct {
 	Address string // at which the others reach it
 	Bind    string // the IP address of its cluster port
-	Master  string // of the master, or of any member of the election
+	Master  string // address of the master, or of any member of the election
 }
 
 // Save writes the addresses to the home in dir. They apply from the node's next start.

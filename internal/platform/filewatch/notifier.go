@@ -29,10 +29,10 @@ var errUnwatchable = errors.New("the files can't be watched")
 type Notifier struct {
 	file   *os.File
 	reader sync.WaitGroup
-	limit  int // of len(marks)
+	limit  int // upper bound of len(marks)
 
 	mu     sync.Mutex
-	fd     int                           // of file; -1 after Close
+	fd     int                           // descriptor of file; -1 after Close
 	marks  map[int32]map[*Watch][]string // by watch descriptor: the names of the entries that matter
 	buffer [4096]byte
 }

@@ -53,7 +53,7 @@ type Range struct {
 // Reader reads a range. It fails if the range arrives incomplete.
 type Reader struct {
 	io.ReadCloser
-	Size int64 // of the whole object
+	Size int64 // size of the whole object
 }
 
 // Query selects entries.

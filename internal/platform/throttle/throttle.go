@@ -34,7 +34,7 @@ type Pacer struct {
 
 	mu        sync.Mutex
 	watched   time.Time     // the start of the current window
-	worked    time.Duration // of the analysis, at that time
+	worked    time.Duration // working time of the analysis, at that time
 	load      float64       // the analysis's share of the processors
 	paidUntil time.Time     // the end of the pauses that the work so far has earned
 }

@@ -20,7 +20,7 @@ type groupList struct {
 	relations []relation
 	missing   bool // one of the groups doesn't exist
 	text      string
-	hash      string // of text
+	hash      string // hash of text
 }
 
 // assignment is one agent's entry in a message from the master.

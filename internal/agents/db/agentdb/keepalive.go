@@ -37,7 +37,7 @@ const seenBatch = 1024
 // Seen is a keep-alive whose content is stored already.
 type Seen struct {
 	ID agent.ID
-	At time.Time // of its arrival; by the time of the write, the agent may be at another node
+	At time.Time // time of its arrival; by the time of the write, the agent may be at another node
 }
 
 // UpdateSeen advances the last keep-alive of active agents. It ignores unknown

@@ -14,7 +14,7 @@ import (
 // memberships is the part of the roster that lets two nodes compare and exchange the groups of
 // their agents without reading all of them.
 type memberships struct {
-	sums bucketsum.Table // of groupsOf, for all agents that have groups
+	sums bucketsum.Table // checksums of groupsOf, for all agents that have groups
 
 	// Each change of groupsOf gets the next number. latest holds the ids of the last changes, at
 	// the index number % len(latest).

@@ -54,7 +54,7 @@ type record struct {
 	// group list isn't a member of these groups until they are first set.
 	grouped bool
 
-	key KeyHash // of internal_key
+	key KeyHash // hash of internal_key
 
 	keepalive      int64 // seconds since 1970, or nullTime
 	addedAt        int64 // seconds since 1970

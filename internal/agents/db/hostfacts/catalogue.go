@@ -57,7 +57,7 @@ type Catalogue struct {
 	caches   map[Topics]*topicCache
 	due      map[*slot]struct{} // the slots that Run has yet to read and announce
 	watchers []*func(agent.ID)
-	revision uint64 // of the newest Host
+	revision uint64 // revision of the newest Host
 	sweepAt  time.Time
 }
 

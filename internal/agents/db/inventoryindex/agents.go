@@ -54,7 +54,7 @@ type entry struct {
 	refused kindSet // tables with rows that aren't in the index
 
 	syncedAt, notBefore time.Time
-	digests             [len(kinds)]uint64 // of the tables that the index is known to match; 0 for none
+	digests             [len(kinds)]uint64 // digests of the tables that the index is known to match; 0 for none
 }
 
 // identity holds the values whose change makes all tables of an agent due.

@@ -30,7 +30,7 @@ type document struct {
 type snapshot struct {
 	documents []document
 	excess    int    // rows beyond maxTableBytes
-	digest    uint64 // of the documents; never 0
+	digest    uint64 // digest of the documents; never 0
 
 	// keeps reports whether a stored document stays although the snapshot lacks it. It may be nil.
 	keeps func(stored []byte) bool

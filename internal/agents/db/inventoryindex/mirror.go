@@ -91,7 +91,7 @@ type target struct {
 	index
 	refreshed func() error // refreshes the index, once in a round
 	inspectAt time.Time
-	err       error // of the last attempt
+	err       error // error of the last attempt
 	failures  int   // failed rounds in a row
 	failure   error // in this round; guarded by Mirror.mu
 }

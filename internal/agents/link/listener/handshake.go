@@ -22,7 +22,7 @@ type handshake struct {
 	mu     sync.Mutex
 	isOver bool
 	held   [][]byte
-	size   int // of held, in bytes
+	size   int // size of held, in bytes
 }
 
 // sendTo sends a message over k, or holds it back until the end of the handshake.

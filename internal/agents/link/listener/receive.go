@@ -20,7 +20,7 @@ type sender struct {
 	agent        *agentState
 	registration *registration
 	byAddress    bool             // identified by address, since its messages carry no id
-	counter      envelope.Counter // of the current message
+	counter      envelope.Counter // counter of the current message
 }
 
 // Pools for decryption. An envelope.Opener has large buffers, and thousands of

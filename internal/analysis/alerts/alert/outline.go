@@ -12,7 +12,7 @@ type Outline struct {
 	HasRule     bool
 	Rule, Level int
 	Agent       string // its id
-	Name        string // of the agent or the device
+	Name        string // name of the agent or the device
 
 	// Parts cover every value that searches look at. They are cut so that many records have the
 	// same ones. A part that begins within a string ends with it at the latest.

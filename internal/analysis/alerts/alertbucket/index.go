@@ -39,10 +39,10 @@ type Index struct {
 	Object
 	Previous       Link
 	Blocks         []Block
-	Oldest, Newest int64 // of all blocks
+	Oldest, Newest int64 // time range of all blocks
 
 	bucket  *Bucket
-	start   int64 // of the wrapped index in the object
+	start   int64 // offset of the wrapped index in the object
 	tailAt  int64
 	tail    []byte // the object from tailAt on
 	stripes []part

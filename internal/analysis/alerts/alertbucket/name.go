@@ -57,7 +57,7 @@ func (b Batch) path() string {
 type Object struct {
 	Batch
 	From, To  int64  // in the uncompressed file
-	Sum       uint32 // of a piece's compressed text, or of a summary
+	Sum       uint32 // checksum of a piece's compressed text, or of a summary
 	IsSummary bool
 }
 

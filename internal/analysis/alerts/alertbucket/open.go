@@ -30,7 +30,7 @@ type opening struct {
 	indexes []*Index
 	blocks  int
 	unread  []Object // summaries
-	failure error    // of a piece
+	failure error    // error of a piece
 }
 
 // openAll returns only an error that ends the opening.

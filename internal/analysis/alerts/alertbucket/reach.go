@@ -20,8 +20,8 @@ const maxEdgeDays = 4
 type Reach struct {
 	Settled int64 // the records that weren't uploaded are newer
 	Newest  int64
-	Batch   Batch // of the newest record
-	End     int64 // of its block
+	Batch   Batch // batch of the newest record
+	End     int64 // end of its block
 }
 
 func (r *Reach) add(x *Index, until int64) {

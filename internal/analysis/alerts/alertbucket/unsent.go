@@ -30,7 +30,7 @@ func (u Unsent) Overlaps(b *Block) bool {
 
 // Copy is a range of an uploaded file that has the records of an Unsent.
 type Copy struct {
-	Indexes  []*Index // of consecutive objects
+	Indexes  []*Index // indexes of consecutive objects
 	From, To int64
 }
 

@@ -13,7 +13,7 @@ import (
 // Packed is a block that is ready for a piece.
 type Packed struct {
 	alertindex.Table
-	Size int // of the text
+	Size int // size of the text
 	data []byte
 }
 

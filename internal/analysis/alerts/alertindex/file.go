@@ -27,7 +27,7 @@ type Extent struct {
 
 	packed  blockgzip.Span
 	textSum uint32
-	endSum  uint32 // of the last bytes of the text
+	endSum  uint32 // checksum of the last bytes of the text
 
 	bodyAt   int64 // the place of the columns and the filter in the index
 	bodySize int

@@ -59,7 +59,7 @@ type fileState struct {
 	busy      sync.Mutex // held during a look at the file; guards the following
 	seen      stamp      // at the last look
 	index     string     // the name of its index; empty if it has none
-	err       error      // of the last look
+	err       error      // error of the last look
 	checkedAt time.Time
 }
 

@@ -16,7 +16,7 @@ type Record struct {
 	Time        int64 // in milliseconds
 	Rule, Level int
 	Agent       agent.ID // 0 for a device without an agent, which belongs to the manager
-	Name        []byte   // of the agent or the device
+	Name        []byte   // name of the agent or the device
 
 	hasTime, isInvalid bool
 }

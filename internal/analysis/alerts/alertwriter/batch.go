@@ -35,7 +35,7 @@ type Batch struct {
 	Changes  []byte
 
 	records          []record
-	files            Files // of all records
+	files            Files // output files of all records
 	alerts, archives alertindex.Draft
 	places           []place
 }

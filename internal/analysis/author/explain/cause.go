@@ -45,8 +45,8 @@ type Link struct {
 	ID          int
 	Description string
 	Place
-	Checks []Check  // of an XML rule
-	Notes  []string // of a Sigma rule
+	Checks []Check  // conditions of an XML rule
+	Notes  []string // notes of a Sigma rule
 }
 
 // Check is one condition of a rule, with the event's value.
@@ -102,7 +102,7 @@ func Alert(rules *ruleset.Ruleset, line string) (*Cause, error) {
 type review struct {
 	inquiry
 	cause    *Cause
-	category string       // of the event's decoder; "" if the alert doesn't tell
+	category string       // category of the event's decoder; "" if the alert doesn't tell
 	path     []*rule.Rule // from a root to the alert's rule
 }
 

@@ -21,7 +21,7 @@ type SigmaMatch struct {
 	Author string `json:"author,omitempty"`
 	Place
 
-	Measured string   `json:"measured,omitempty"` // of a correlation, such as "event_count 3 for User=bob"
+	Measured string   `json:"measured,omitempty"` // measured value of a correlation, such as "event_count 3 for User=bob"
 	Reasons  []string `json:"reasons,omitempty"`  // why a detection matches, if the steps were asked for
 
 	Alert       bool            `json:"alert"`

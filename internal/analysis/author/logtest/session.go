@@ -147,7 +147,7 @@ type result struct {
 
 	undecoded    error // why a Windows event has no fields
 	isUnfinished bool  // the line is a piece, and not the last
-	events       int   // of an array; else 0
+	events       int   // number of events in an array; else 0
 }
 
 // DefaultLocation is the location of a line whose file the user hasn't named.

@@ -33,7 +33,7 @@ type Options struct {
 	Host     string // this machine's short name
 	Location string // replaces the locations of the inputs and the journal, unless it is ""
 
-	Zone *time.Location // of stamps without an offset, and of rules with <time> and <weekday>
+	Zone *time.Location // time zone of stamps without an offset, and of rules with <time> and <weekday>
 	// Start is a year and month. A log whose stamps have no year begins in the twelve months from
 	// then. If it is zero, the log begins in the year before Input.Written.
 	Start time.Time

@@ -14,7 +14,7 @@ import (
 // Report is the result of a replay. Its lists begin with the largest count.
 type Report struct {
 	Lines, Events, Alerts int
-	From, To              time.Time // of the events that have a time; zero if none has
+	From, To              time.Time // time range of the events that have a time; zero if none has
 	IsPartial             bool      // the replay was interrupted
 
 	Rules          []RuleCount

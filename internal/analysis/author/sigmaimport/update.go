@@ -23,7 +23,7 @@ var ErrUnrelated = errors.New("the source has none of the installed rule files")
 type Options struct {
 	Choice
 	Home    confine.Dir
-	Name    string // of the directory in layout.SigmaDir
+	Name    string // name of the directory in layout.SigmaDir
 	Replace bool   // go on despite ErrUnrelated
 }
 

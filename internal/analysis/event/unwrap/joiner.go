@@ -28,7 +28,7 @@ const (
 // Line is a text that is ready for the analysis.
 type Line[Tag any] struct {
 	Text       string
-	Tags       []Tag // of its parts, in order; at least one
+	Tags       []Tag // tags of its parts, in order; at least one
 	IsFragment bool  // see event.Event.IsFragment
 }
 

@@ -131,7 +131,7 @@ type Counts struct {
 	PerMinute float64   `json:"per_minute"` // within the last hour
 
 	Recent     int64 `json:"recent"`     // the lines of the last two periods
-	Understood int64 `json:"understood"` // of the Recent lines
+	Understood int64 `json:"understood"` // number of understood lines among the Recent ones
 }
 
 // Row holds one node's counts for a source.

@@ -34,7 +34,7 @@ const maxName = 200
 type Source struct {
 	Kind      Kind   `json:"kind"`
 	Name      string `json:"name"`
-	Address   string `json:"address,omitempty"` // of a Device
+	Address   string `json:"address,omitempty"` // address of a Device
 	AgentID   string `json:"agent_id"`          // "000" without an agent
 	AgentName string `json:"agent_name,omitempty"`
 	LocalTo   string `json:"local_to,omitempty"` // the node, if the source is on a node's machine

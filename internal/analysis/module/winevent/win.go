@@ -12,7 +12,7 @@ type win struct {
 	event   *event.Event
 	xml     *document
 	budget  event.FieldBudget
-	prefix  string // of the fields that are being added
+	prefix  string // name prefix of the fields that are being added
 	names   buffer
 	unnamed buffer // texts of <Data> without attributes, joined by commas
 	json    buffer // empty until Text is called

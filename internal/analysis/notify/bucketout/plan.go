@@ -41,9 +41,9 @@ type file struct {
 	changed      time.Time
 	isCompressed bool
 	isPlanned    bool      // at the last look, all its text was uploaded or in a span
-	waitingSince time.Time // of the text that isn't planned
+	waitingSince time.Time // since when unplanned text waits
 
-	run    int64 // of this process; 0 until it is needed
+	run    int64 // run number of this process; 0 until it is needed
 	batch  int64 // the start of the batch that new records continue
 	pieces int   // in that batch; 0 if new records begin another one
 

@@ -32,7 +32,7 @@ type state struct {
 	Previous *alertbucket.Link `json:"previous,omitempty"` // nil until the first plan
 	Runs     []alertbucket.Run `json:"runs,omitempty"`
 
-	Size   int64 `json:"size"`             // of the text; a lower bound until a compressed file is read
+	Size   int64 `json:"size"`             // size of the text; a lower bound until a compressed file is read
 	Packed int64 `json:"packed,omitempty"` // the size of the compressed file, once that is planned
 
 	Planned   int64                 `json:"planned"`             // the text before it is uploaded, or in Spans

@@ -58,8 +58,8 @@ type Alert struct {
 	Fold     *Fold // set if the alert stands for several
 
 	agentID    string   // set only if the source is JSON
-	hostname   string   // of the syslog header; set only for the node's own agent id
-	start, end position // of the record
+	hostname   string   // host name of the syslog header; set only for the node's own agent id
+	start, end position // where the record starts and ends
 }
 
 // head holds the values at the start of a record, which are cheap to read.

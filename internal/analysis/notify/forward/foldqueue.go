@@ -67,7 +67,7 @@ func (f *Fold) merge(other *Fold) {
 // message is one waiting delivery. Its exported fields are saved.
 type message struct {
 	Fold
-	At       position `json:"at"`               // of the first alert
+	At       position `json:"at"`               // position of the first alert
 	IsHealth bool     `json:"health,omitempty"` // that alert is about the cluster
 
 	sample    *Alert // the first alert; nil if its file is gone

@@ -48,11 +48,11 @@ type Forwarder struct {
 
 	// Only a Pool sets these fields.
 	task       *lifecycle.Member
-	digest     string      // of d.Files
+	digest     string      // digest of d.Files
 	isReplaced atomic.Bool // the Pool stops the Forwarder, but the node goes on
 
 	in       reader
-	current  *filewatch.Watch // of the file that the analysis writes
+	current  *filewatch.Watch // watch of the file that the analysis writes
 	document cjson.Document
 	atEnd    bool  // the reader has returned all records that exist
 	readErr  error // why the reader has returned no record, if it failed
@@ -63,11 +63,11 @@ type Forwarder struct {
 	evidence   evidence
 
 	urgentSearch urgentSearch
-	unflushed    span      // of the records in d.Bulk
-	lostEarlier  span      // of the loss from before a restart or reload
+	unflushed    span      // span of the records in d.Bulk
+	lostEarlier  span      // span of the loss from before a restart or reload
 	batchSize    int       // the most alerts in the next batch
 	unacked      int       // see Acks.Pending
-	polledAt     time.Time // of the latest call of PollAcks
+	polledAt     time.Time // time of the latest call of PollAcks
 
 	period *period // set only by Resend, which saves no position
 

@@ -51,8 +51,8 @@ type loss struct {
 
 	IsPartlyResent bool `json:"partly_resent,omitempty"` // Alerts is only an upper bound
 
-	latest time.Time // of the latest loss; zero after a restart
-	cause  string    // of that loss
+	latest time.Time // time of the latest loss; zero after a restart
+	cause  string    // cause of that loss
 }
 
 // end returns when the warning ends by itself.

@@ -76,7 +76,7 @@ type Arrival struct {
 	Kind    ArrivalKind
 	File    string
 	From    string // the file's name in the backup; "" if no position refers to it
-	Size    int64  // of the backup's records, which begin the file
+	Size    int64  // size of the backup's records, which begin the file
 	Omitted int64  // the bytes of the backup's file that other files of the home have
 }
 

@@ -22,7 +22,7 @@ type trail struct {
 // file, or starts one with a higher number.
 type dayEnd struct {
 	position
-	Size uint32 `json:"size"` // of the file then, with any unfinished record; modulo 4 GiB, as in gzip
+	Size uint32 `json:"size"` // size of the file then, with any unfinished record; modulo 4 GiB, as in gzip
 }
 
 func dayOf(file string) string { return dayfile.IDOf(file).Date().Format(time.DateOnly) }

@@ -23,7 +23,7 @@ type field struct {
 
 	role   role
 	index  int      // in addressFields or awsAliases
-	values []string // of the role suffixSource: those that have their own indices
+	values []string // for the role suffixSource: the values that have their own indices
 }
 
 type role int

@@ -56,7 +56,7 @@ var geoIPDenied = status.Declaration{
 // setup keeps the template, the mappings and the pipelines of one kind of index in place.
 type setup struct {
 	client     *opensearch.Client
-	name       string // of the destination
+	name       string // name of the destination
 	kind       string // "alerts" or "archives"
 	wantsGeoIP bool
 	log        *slog.Logger

@@ -36,7 +36,7 @@ const (
 type entry struct {
 	window, mask uint64 // the literal around the key (see windowAt), and the bytes that lie inside it
 	id           int32
-	offset       int32 // of the key in the literal
+	offset       int32 // offset of the key in the literal
 }
 
 func newEntry(literal string, id, offset int) entry {

@@ -50,7 +50,7 @@ type Outcome struct {
 // Alert is a measure that meets a rule's limits.
 type Alert struct {
 	Measure  float64
-	Evidence []string // of the last hits, newest first; only one if the rule doesn't slide
+	Evidence []string // evidence of the last hits, newest first; only one if the rule doesn't slide
 }
 
 // Store holds the windows of all rules, up to a size limit. It is safe for concurrent use.
@@ -67,7 +67,7 @@ type Store struct {
 type table struct {
 	rule    *Rule
 	windows map[uint64]*window
-	order   list.List // of *window; the front is the next to expire
+	order   list.List // list of *window; the front is the next to expire
 	bytes   int64
 }
 

@@ -19,8 +19,8 @@ type window struct {
 	recent  []evidence     // oldest first
 
 	oldest, newest int64 // times of the first hit and of the latest one
-	delay          int64 // of the last hit
-	textBytes      int   // of all evidence
+	delay          int64 // delay of the last hit
+	textBytes      int   // size of all evidence
 }
 
 // entry stands for one hit, or for several that were merged.

@@ -79,7 +79,7 @@ type Engine struct {
 	options  Options
 	rules    atomic.Pointer[rules]
 	memories *memories
-	windows  *correlate.Store // of Sigma's correlations
+	windows  *correlate.Store // windows of Sigma's correlations
 	seen     *seen
 	logs     *lastLogs
 	failures logging.Recurring

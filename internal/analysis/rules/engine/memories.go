@@ -37,7 +37,7 @@ type memories struct {
 	backlog atomic.Int64 // see Engine.SetBacklog; in seconds
 
 	_        cpu.CacheLinePad // workers read the fields above for every event, and write those below
-	lastID   atomic.Uint64    // of the latest stored event
+	lastID   atomic.Uint64    // id of the latest stored event
 	globalMu sync.Mutex
 	global   *frequency.Memory
 

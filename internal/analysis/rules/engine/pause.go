@@ -59,7 +59,7 @@ type progress struct {
 type result struct {
 	question
 	holds    bool
-	previous *string // of check_diff
+	previous *string // previous log of check_diff
 }
 
 // question has either a pattern and a text, or a condition.

@@ -246,7 +246,7 @@ type restorer struct {
 	marks  map[int]*atomic.Int32      // by the event's id
 	places []frequency.Place
 	shared []sharedChange
-	origin event.Origin // of the next record
+	origin event.Origin // origin of the next record
 	late   int          // its delay
 }
 

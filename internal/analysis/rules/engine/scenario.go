@@ -53,7 +53,7 @@ type loginState struct {
 
 	// A product's own counting rule comes first if it has counted as many events as a scenario needs.
 	productCount     int
-	productTimeframe int64 // of that rule, if it has fired
+	productTimeframe int64 // timeframe of that rule, if it has fired
 }
 
 // escalate returns the scenario, or a rule below it, that fires for an event of the given rule.

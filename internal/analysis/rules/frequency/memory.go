@@ -116,7 +116,7 @@ func (m *Memory) Add(e Event, places []Place) {
 // places' rules have only their Identity. Passing the results to Add restores the memory.
 func (m *Memory) All(yield func(Event, []Place)) {
 	type member struct {
-		id    uint64 // of the event; a copy, so that sorting follows no pointers
+		id    uint64 // id of the event; a copy, so that sorting follows no pointers
 		rule  *Rule
 		chain *chain
 		at    int

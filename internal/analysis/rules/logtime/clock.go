@@ -22,8 +22,8 @@ type Clock struct {
 	start   time.Time // see NewClock
 	written int64     // when the log was last changed, in Unix seconds
 
-	last int64 // of the previous stamp, in Unix seconds; 0 before the first
-	year int   // of the previous stamp
+	last int64 // time of the previous stamp, in Unix seconds; 0 before the first
+	year int   // year of the previous stamp
 
 	day           int64 // the day for which offsets is valid, counted from 1970
 	before, after int   // the zone's offsets shortly before and after that day

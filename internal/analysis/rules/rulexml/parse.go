@@ -48,7 +48,7 @@ type parser struct {
 	pcreGroups bool // the '<' of a PCRE2 group is text
 
 	open         []openElement // outermost first
-	cause        cause         // of the syntax error, unless diagnose finds an earlier one
+	cause        cause         // cause of the syntax error, unless diagnose finds an earlier one
 	oddComment   cause         // the last comment that may hide more than intended
 	oddCommentAt int           // its position
 

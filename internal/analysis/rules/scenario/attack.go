@@ -20,7 +20,7 @@ const (
 // attack is guessing that a rule has reported.
 type attack struct {
 	report Note
-	last   logtime.Moment // of its last failure
+	last   logtime.Moment // time of its last failure
 }
 
 // includes reports whether a failure belongs to the attack. An exception holds only for its host.

@@ -25,7 +25,7 @@ type node struct {
 
 	// For explanations.
 	selection string // the name of the selection or filter that the node stands for
-	key       string // of a test
+	key       string // key of a test
 	line      int
 }
 

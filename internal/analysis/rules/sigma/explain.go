@@ -17,7 +17,7 @@ type inquiry struct {
 	reasons []string
 
 	wanted []field              // see Set.Values
-	values []event.DynamicField // of the record that matches
+	values []event.DynamicField // values of the matching record
 }
 
 // Bounds of an explanation.

@@ -10,7 +10,7 @@ import (
 // Filter says how an active filter is read (docs/reference/sigma.md#filters).
 type Filter struct {
 	File string
-	Line int // of the condition
+	Line int // line of the condition
 	// Keeps is set if the condition names the events to keep, as in pySigma. Otherwise it names the
 	// events to drop, as in the specification.
 	Keeps bool

@@ -37,7 +37,7 @@ type fieldIndex struct {
 type term struct {
 	text     string
 	position position
-	marks    []int32 // of the tests that it makes true, or that it is a hint for
+	marks    []int32 // marks of the tests that it makes true, or that it is a hint for
 	triggers []int32 // the numbers of the conditions that it triggers
 }
 

@@ -35,9 +35,9 @@ type Matcher struct {
 	takers     []*source // the sources whose "when" holds for the record
 
 	found        match.Set
-	path         []byte // of the current member of a JSON document
+	path         []byte // path of the current member of a JSON document
 	audit        []auditField
-	joinedValues []byte // of a Windows event, for keywords
+	joinedValues []byte // joined values of a Windows event, for keywords
 	gaveUp       bool   // a pattern has reached its limit
 
 	inquiry *inquiry // nil outside of Explain

@@ -38,7 +38,7 @@ type Set struct {
 	sources [formatCount][]*source // without the sources that no rule uses
 	steps   []step
 	starts  []int32            // the first step of each detection, by Rule.Index
-	routes  [formatCount]index // of the sources' "when"
+	routes  [formatCount]index // index of the sources' "when"
 	marks   int32              // the marks that the indexes need; see node.mark
 
 	Size int // estimated memory in bytes

@@ -69,7 +69,7 @@ type Entry struct {
 	Status   int        `json:"status,omitempty"` // the HTTP status of the answer
 	Code     int        `json:"code,omitempty"`   // the error number, or 0
 	Change
-	Outcome Outcome `json:"outcome,omitempty"` // of a change
+	Outcome Outcome `json:"outcome,omitempty"` // outcome of a change
 
 	At         time.Time `json:"-"` // the time of the event; zero means the current time
 	IsOnMaster bool      `json:"-"` // the master makes the event, so this node only writes the line

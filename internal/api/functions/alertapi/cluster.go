@@ -123,7 +123,7 @@ type round struct {
 	bucket     *bucketRoster // nil if there is no bucket
 	fromBucket *bucketPart   // nil if the bucket isn't needed
 
-	losses   []Loss // of all periods
+	losses   []Loss // losses of all periods
 	isFilled bool   // the indexer has answered
 	unfilled []Loss // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
 

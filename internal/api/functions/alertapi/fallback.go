@@ -21,7 +21,7 @@ type fallback struct {
 	delivered map[int]timeRange // the indexer's alerts of each loss, by its index in lost
 
 	notes []string
-	gaps  []Gap // of nodes that have no part
+	gaps  []Gap // gaps of nodes that have no part
 }
 
 func newFallback(r *round, in *indices) *fallback {

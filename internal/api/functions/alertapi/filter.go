@@ -89,7 +89,7 @@ type scanner struct {
 	formers   []alertquery.Truth // by source; see isFromFormer
 
 	isVisible agentSet
-	isMember  agentSet           // of any group that the query names
+	isMember  agentSet           // members of any group that the query names
 	passes    []agentSet         // for each test that depends only on the agent's ID
 	truths    []alertquery.Truth // by kind or by source
 	digits    []byte

@@ -68,9 +68,9 @@ func (s *scanner) groupKeys() func(row int) groupKey {
 type groupCounter struct {
 	groups       map[groupKey]*countedGroup
 	rules        map[int]int // the number of matches of each rule
-	spans        int         // of all groups
+	spans        int         // number of spans in all groups
 	hasForgotten bool
-	members      int // of all groups
+	members      int // number of members in all groups
 
 	// ofAgents indexes the groups without a host by a key that is much quicker to hash (BenchmarkInbox).
 	ofAgents map[agentRule]*countedGroup

@@ -15,8 +15,8 @@ const maxWanted = 4000
 // request is a Query for one node. Its Now is set.
 type request struct {
 	Query
-	Chart     axis `json:"chart,omitzero"`      // of Result.Bars
-	GroupAxis axis `json:"group_axis,omitzero"` // of Group.Bars
+	Chart     axis `json:"chart,omitzero"`      // time axis of Result.Bars
+	GroupAxis axis `json:"group_axis,omitzero"` // time axis of Group.Bars
 
 	// Handover says that the indexer supplies the alerts before reply.Oldest; see Store.find.
 	Handover bool `json:"handover,omitempty"`

@@ -61,7 +61,7 @@ type Row struct {
 	Level       int       `json:"level"`
 	Rule        int       `json:"rule"` // 0 for an archived event that no rule matched
 	Description string    `json:"description"`
-	Author      string    `json:"author,omitempty"` // of a Sigma rule
+	Author      string    `json:"author,omitempty"` // author of a Sigma rule
 	Hint        string    `json:"hint"`             // the most informative value, such as a path or an address
 	Agent       agent.ID  `json:"agent"`            // 0 for a manager or a device without an agent
 	AgentName   string    `json:"agent_name"`

@@ -47,8 +47,8 @@ type topCounter struct {
 
 type counted struct {
 	count, lastAlert int
-	label            string // of an agent.id
-	latest           *hit   // of a rule.id
+	label            string // label of an agent.id
+	latest           *hit   // latest alert of a rule.id
 }
 
 func newTopCounter(name string) *topCounter {

@@ -175,7 +175,7 @@ func Encode(v any, indent string) ([]byte, error) {
 
 // Refusal is the error for a request that has no answer. Its text is worded for users.
 type Refusal struct {
-	Status  int      `json:"status"` // of HTTP: 400, 404, or 503 if a part of the alerts can't be searched
+	Status  int      `json:"status"` // HTTP status: 400, 404, or 503 if a part of the alerts can't be searched
 	Text    string   `json:"text"`
 	Mistake *Mistake `json:"mistake,omitempty"`
 }

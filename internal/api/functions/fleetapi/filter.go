@@ -33,7 +33,7 @@ type filter struct {
 	Query
 	ids      []agent.ID // sorted
 	severity feed.Severity
-	names    *regexp.Regexp // of packages; nil for all
+	names    *regexp.Regexp // matches the names of packages; nil for all
 	cursor   *cursor        // nil on the first page
 	// narrows means that the query selects findings by more than their agents and names.
 	narrows bool

@@ -15,15 +15,15 @@ import (
 
 // cursor is the decoded form of Answer.Next.
 type cursor struct {
-	Key []byte `json:"k"` // of the last row
+	Key []byte `json:"k"` // key of the last row
 
 	// In a list by agent:
-	Agent agent.ID `json:"a,omitempty"` // of the last row
+	Agent agent.ID `json:"a,omitempty"` // agent of the last row
 	Total int      `json:"t,omitempty"` // as the first page has counted it
 
 	// In a ranked list:
 	Rows int    `json:"r,omitempty"` // on all earlier pages
-	Sum  uint32 `json:"s,omitempty"` // of their keys, in any order
+	Sum  uint32 `json:"s,omitempty"` // checksum of their keys, in any order
 }
 
 func (c cursor) String() string {

@@ -44,9 +44,9 @@ type build struct{ system, name, version, update string }
 type digest struct {
 	*finding.Affected
 	variants *variants
-	holders  *tally             // of the build, in any architecture
-	counts   Counts             // of any status
-	findings []*finding.Finding // of the query's status
+	holders  *tally             // holders of the build, in any architecture
+	counts   Counts             // counts of findings of any status
+	findings []*finding.Finding // findings with the query's status
 	agents   set                // by host.number; see scan.gather
 
 	system       string

@@ -15,7 +15,7 @@ type act struct {
 	Text   string    `json:"text,omitempty"`
 	Groups []Sight   `json:"groups"`
 
-	size int // of its JSON
+	size int // size of its JSON
 }
 
 // newest returns the time of the act's last alert.
@@ -116,7 +116,7 @@ func (t thread) isTakenBeyond(c *Cover) bool {
 type log struct {
 	epoch   string
 	acts    []*act
-	size    int // of all acts
+	size    int // size of all acts
 	entries []entry
 	threads map[Key]thread
 	marks   *Marks

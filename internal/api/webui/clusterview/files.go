@@ -52,7 +52,7 @@ type File struct {
 	Fault   *Fault    `json:"fault,omitempty"`
 	Excerpt []Line    `json:"excerpt,omitempty"` // the lines around Fault.Line
 
-	Files int `json:"files,omitempty"` // of a release, on the master
+	Files int `json:"files,omitempty"` // number of files of a release, on the master
 }
 
 // Lag records that a node's copy of a file differs from the master's.

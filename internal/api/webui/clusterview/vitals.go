@@ -33,7 +33,7 @@ type Vitals struct {
 	Election    *health.Election  `json:"election,omitempty"`   // nil unless the node is master-eligible
 	Eligible    []string          `json:"eligible,omitempty"`   // on a worker that isn't master-eligible: the eligible nodes that it knows
 
-	Destinations forward.Statuses `json:"destinations,omitempty"` // of alerts; also from Config.Own
+	Destinations forward.Statuses `json:"destinations,omitempty"` // destinations of alerts; also from Config.Own
 
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"` // also from Config.Own; nil if unknown
 

@@ -27,7 +27,7 @@ const (
 // Closings holds the groups of alerts that were closed in the period, the highest levels first.
 type Closings struct {
 	Table[*Thread]
-	Users []Closer // of all closings, even if the table is cut
+	Users []Closer // authors of all closings, even if the table is cut
 }
 
 // Closer sums up one user's closings.

@@ -43,7 +43,7 @@ type Cluster struct {
 
 // Scope says what a report is about.
 type Scope struct {
-	Group        string    // of agents; empty for all
+	Group        string    // group of agents; empty for all
 	Since, Until time.Time // Since is zero for all time
 	Made         time.Time
 }

@@ -91,7 +91,7 @@ func decodeEntry(data []byte) (entry, error) {
 type decoder struct {
 	rest   []byte
 	failed bool
-	table  ledger.Table // of the last change; most changes reuse the string
+	table  ledger.Table // table of the last change; most changes reuse the string
 }
 
 func (d *decoder) fail() { d.rest, d.failed = nil, true }

@@ -45,7 +45,7 @@ const (
 type lineage struct {
 	Origin string `json:"origin"` // random, chosen when the cluster was founded
 	Number uint64 `json:"number"` // grows with each forced promotion
-	Token  string `json:"token"`  // of two promotions with the same Number, the later has the greater Token
+	Token  string `json:"token"`  // breaks a tie: of two promotions with the same Number, the later has the greater Token
 }
 
 func (l lineage) exists() bool { return l.Number > 0 }

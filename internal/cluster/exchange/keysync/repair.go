@@ -21,7 +21,7 @@ var (
 
 // Repair describes what the master's client.keys is about to replace.
 type Repair struct {
-	Checksum   uint64 // of the worker's keys
+	Checksum   uint64 // checksum of the worker's keys
 	Keys, Lost int    // the worker's keys, and how many of them the master lacks
 	First      bool   // the worker hasn't been in step on this connection
 	Edited     bool   // another program has changed the file since the worker was in step; false in a retry

@@ -52,7 +52,7 @@ type Config struct {
 // Keeper reads, checks and replaces the settings files of one node. It outlives the node's roles.
 type Keeper struct {
 	home
-	name         string // of the node
+	name         string // name of the node
 	reload       func(context.Context) error
 	log          *slog.Logger
 	nodeHealth   *status.Board // outlives the roles' boards

@@ -61,7 +61,7 @@ type Worker struct {
 	problem   status.Tracker
 	connected atomic.Int64 // start of the session in Unix nanoseconds; 0 if not connected
 	route     atomic.Pointer[Route]
-	farewell  atomic.Pointer[farewell] // of the latest session that a master has accepted
+	farewell  atomic.Pointer[farewell] // farewell of the latest session that a master has accepted
 
 	masterLeft time.Time // when the master last closed a session; used only by Run
 	renewed    bool      // the last session ended because of Reconnect; used only by Run
