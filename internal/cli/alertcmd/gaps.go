@@ -5,6 +5,7 @@ import (
 
 	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
@@ -18,9 +19,13 @@ type alertsGapsCmd struct {
 
 type gapsListCmd struct{ command.ClusterFlags }
 
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*gapsListCmd) Help() string { return command.IncompleteHelp }
+
 // Run prints the gaps.
 func (c *gapsListCmd) Run(e *command.Env) error {
-	return showGaps(e, &c.ClusterFlags, alertcoverage.Request{})
+	missing, err := showGaps(e, &c.ClusterFlags, alertcoverage.Request{})
+	return e.EndWithGaps(err, missing)
 }
 
 type gapsAcceptCmd struct {
@@ -39,7 +44,9 @@ func (c *gapsAcceptCmd) Validate() error {
 
 // Run accepts gaps, and prints all.
 func (c *gapsAcceptCmd) Run(e *command.Env) error {
-	return showGaps(e, &c.ClusterFlags, alertcoverage.Request{Accept: c.Node, AcceptAll: c.All})
+	missing, err := showGaps(e, &c.ClusterFlags, alertcoverage.Request{Accept: c.Node, AcceptAll: c.All})
+	e.WarnOfGaps("a node may have further gaps", missing)
+	return err
 }
 
 var causeTexts = map[alertapi.Cause]string{
@@ -49,25 +56,24 @@ var causeTexts = map[alertapi.Cause]string{
 	alertapi.Unanalysed: "a damaged spool",
 }
 
-func showGaps(e *command.Env, flags *command.ClusterFlags, q alertcoverage.Request) error {
+// showGaps runs a request, and prints the gaps. It returns the nodes that haven't reported their alerts.
+func showGaps(e *command.Env, flags *command.ClusterFlags, q alertcoverage.Request) (missing []fanout.Gap, err error) {
 	client, where, err := flags.Connect(e)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	report, err := ctl.Send(e.Ctx, client, alertcoverage.Command, q)
-	switch {
-	case err != nil:
-		return command.WithRemedy(err, where)
-	case flags.JSON:
-		return command.WriteJSON(e.Out, report)
-	case len(report.Gaps) == 0:
-		return e.Print("No alerts are known to be gone.\n")
+	if err != nil {
+		return nil, command.WithRemedy(err, where)
 	}
-	return e.Print(gapsText(report, e.Width()))
+	return report.Missing, e.Show(flags.JSON, report, gapsText(report, e.Width()))
 }
 
 // gapsText returns the table of gaps, and what to do about them.
 func gapsText(report alertcoverage.Report, width int) string {
+	if len(report.Gaps) == 0 {
+		return "No alerts are known to be gone.\n"
+	}
 	advice := ""
 	rows := make([][]string, len(report.Gaps))
 	for i, gap := range report.Gaps {

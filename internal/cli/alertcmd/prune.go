@@ -129,12 +129,7 @@ func (c *alertsPruneCmd) finish(e *command.Env, r pruneReport, text string) erro
 		r.Nodes[i].Limits = command.OrEmpty(r.Nodes[i].Limits)
 		r.Nodes[i].Heaps = command.OrEmpty(r.Nodes[i].Heaps)
 	}
-	err := e.Show(c.JSON, r, text)
-	hasFailed := func(n alertprune.Result) bool { return n.Failure != "" }
-	if err == nil && slices.ContainsFunc(r.Nodes, hasFailed) {
-		return command.CodeError(command.ExitIncomplete)
-	}
-	return err
+	return e.EndWithGaps(e.Show(c.JSON, r, text), r.Gaps())
 }
 
 // planText returns the table of the files that would go, and a line for each node.

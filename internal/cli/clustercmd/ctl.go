@@ -5,11 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"testudo/internal/cli/command"
 	"testudo/internal/cli/statuscmd"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/exchange/noderestart"
@@ -73,6 +75,7 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 		nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads)
 		if len(c.Names) == 0 {
 			warnOfLost(e, reports)
+			e.WarnOfGaps("a node's settings are unknown", slices.DeleteFunc(states.Missing, isPlain))
 		}
 		return nil
 	})
@@ -87,6 +90,10 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 	}
 	return e.Print(ctl.NodesTable(ctl.WithStates(nodes, states), e.Width()))
 }
+
+// isPlain reports whether a gap needs no warning in the list of nodes: warnOfLost names the absent
+// nodes, and a Wazuh node never reports its settings.
+func isPlain(gap fanout.Gap) bool { return gap.Reason == fanout.Absent || gap.Reason == fanout.Wazuh }
 
 // restartStates asks which nodes need a restart. A failure is only a warning.
 func restartStates(e *command.Env, client *ctl.Client) noderestart.Report {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
 )
@@ -15,11 +17,12 @@ type moveFlags struct {
 	Timeout time.Duration `default:"10m" placeholder:"TIME" help:"How long to wait for the agents. Default: 10m."`
 }
 
-// move runs a command that moves agents, and prints its progress.
-func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
+// move runs a command that moves agents, and prints its progress. It returns the nodes whose agents
+// it hasn't counted.
+func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) ([]fanout.Gap, error) {
 	client, dir, err := f.Connect(e)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	m := &ctl.Mover{Client: client, Timeout: f.Timeout, Progress: f.Progress(e)}
 	if terminal.New(e.Out).Terminal() { // nobody would interrupt a script
@@ -29,9 +32,21 @@ func (f *moveFlags) move(e *command.Env, run func(*ctl.Mover) error) error {
 		err = printableError{command.WithRemedy(err, dir)}
 	}
 	e.Record.IsPartial = m.IsAccepted
+	gaps := m.Report.Gaps()
 	if f.JSON && m.Report.Nodes != nil {
-		return errors.Join(err, command.WriteJSON(e.Out, map[string]any{"nodes": m.Report.Nodes}))
+		result := struct {
+			Nodes   []balance.State `json:"nodes"`
+			Missing []fanout.Gap    `json:"missing_nodes,omitempty"`
+		}{m.Report.Nodes, gaps}
+		err = errors.Join(err, command.WriteJSON(e.Out, result))
 	}
+	return gaps, err
+}
+
+// moveOne is like move, for a command about one node. The gaps of other nodes leave its exit code alone.
+func (f *moveFlags) moveOne(e *command.Env, run func(*ctl.Mover) error) error {
+	gaps, err := f.move(e, run)
+	e.WarnOfGaps("a node's agents are neither counted nor moved", gaps)
 	return err
 }
 
@@ -58,7 +73,7 @@ func (*ctlDrainCmd) Help() string {
 
 // Run drains the node.
 func (c *ctlDrainCmd) Run(e *command.Env) error {
-	return c.move(e, func(m *ctl.Mover) error { return m.Drain(e.Ctx, c.Node, c.Force) })
+	return c.moveOne(e, func(m *ctl.Mover) error { return m.Drain(e.Ctx, c.Node, c.Force) })
 }
 
 type ctlUndrainCmd struct {
@@ -68,7 +83,7 @@ type ctlUndrainCmd struct {
 
 // Run undrains the node.
 func (c *ctlUndrainCmd) Run(e *command.Env) error {
-	return c.move(e, func(m *ctl.Mover) error { return m.Undrain(e.Ctx, c.Node) })
+	return c.moveOne(e, func(m *ctl.Mover) error { return m.Undrain(e.Ctx, c.Node) })
 }
 
 type ctlRebalanceCmd struct{ moveFlags }
@@ -78,10 +93,11 @@ func (*ctlRebalanceCmd) Help() string {
 	return warningHelp + "Full nodes ask some agents to reconnect. " +
 		"If those come back, the nodes refuse them until they try their next server, which takes about a minute; " +
 		"by default each keeps only 1,024 log lines meanwhile, so busy agents move last. " +
-		"The exit code is 1 if a node stays more than 10 % off its share. Ctrl-C stops after the current round."
+		"The exit code is 1 if a node stays more than 10 % off its share, and 3 if a node gives no answer. Ctrl-C stops after the current round."
 }
 
 // Run spreads the agents.
 func (c *ctlRebalanceCmd) Run(e *command.Env) error {
-	return c.move(e, func(m *ctl.Mover) error { return m.Rebalance(e.Ctx) })
+	gaps, err := c.move(e, func(m *ctl.Mover) error { return m.Rebalance(e.Ctx) })
+	return e.EndWithGaps(err, gaps)
 }

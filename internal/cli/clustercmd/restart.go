@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
 )
@@ -23,7 +24,8 @@ func (*Rollout) Help() string {
 	return "Agents stay connected, unless a load balancer moves them. " +
 		"The command waits until each node is back and ready, and at the end until the agents have returned. " +
 		"An elected master hands over first, and no restart costs the majority. " +
-		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1."
+		"A node that can't start with its new settings returns to its last good ones, and the command stops with exit code 1. " +
+		"Without names, the exit code is 3 if a node is left out because it is absent or can't be restarted from here."
 }
 
 // Validate rejects conflicting arguments.
@@ -46,17 +48,21 @@ func (c *Rollout) Run(e *command.Env) error {
 	switch {
 	case err != nil:
 		err = printableError{command.WithRemedy(err, dir)}
-	case len(r.Skipped) > 0 && (c.All || len(c.Names) > 0):
+	case len(r.Skipped) > 0 && len(c.Names) > 0:
 		err = fmt.Errorf("%s can't be restarted from here", terminal.Plural(len(r.Skipped), "node"))
-	case len(r.Restarted) == 0 && len(r.Skipped) > 0:
-		r.Progress("No other node needs a restart.")
+	case len(r.Restarted) == 0 && len(r.Missing) > 0:
+		r.Progress("No node that answers needs a restart.")
 	case len(r.Restarted) == 0:
 		r.Progress("No node needs a restart.")
 	}
 	e.Record.IsPartial = len(r.Restarted) > 0
 	if c.JSON {
-		report := map[string]any{"restarted": command.OrEmpty(r.Restarted), "skipped": r.Skipped}
-		return errors.Join(err, command.WriteJSON(e.Out, report))
+		result := struct {
+			Restarted []string          `json:"restarted"`
+			Skipped   map[string]string `json:"skipped"`
+			Missing   []fanout.Gap      `json:"missing_nodes,omitempty"`
+		}{command.OrEmpty(r.Restarted), r.Skipped, r.Missing}
+		err = errors.Join(err, command.WriteJSON(e.Out, result))
 	}
-	return err
+	return e.EndWithGaps(err, r.Missing)
 }

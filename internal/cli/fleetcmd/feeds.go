@@ -104,7 +104,9 @@ func (c *Import) print(e *command.Env, infos []feed.Info, report feedsync.Report
 				f.Name, publicationDate(f), ageOfFeed(f), f.Advisories, limitsOfFeed(f))
 		}
 	}
-	return e.Report(c.JSON, result, text.String()+feedNotes(&report), len(result.Imported) > 0)
+	err := e.Report(c.JSON, result, text.String()+feedNotes(&report), len(result.Imported) > 0)
+	warnOfStragglers(e, &report)
+	return err
 }
 
 func hasKindOf(infos []feed.Info, name feed.Name) bool {
@@ -114,6 +116,9 @@ func hasKindOf(infos []feed.Info, name feed.Name) bool {
 
 // Feeds is "testudo vulnerabilities feeds".
 type Feeds struct{ command.ClusterFlags }
+
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*Feeds) Help() string { return command.IncompleteHelp }
 
 // Run prints the feeds.
 func (c *Feeds) Run(e *command.Env) error {
@@ -125,7 +130,7 @@ func (c *Feeds) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	return e.Show(c.JSON, report, describeFeeds(e, &report))
+	return e.EndWithGaps(e.Show(c.JSON, report, describeFeeds(e, &report)), report.Gaps())
 }
 
 // Update is "testudo vulnerabilities update".
@@ -149,7 +154,13 @@ func (c *Update) Run(e *command.Env) error {
 		text += "Nothing was downloaded, because no agent runs a system that has a feed.\n"
 	}
 	hasFailed := slices.ContainsFunc(report.Downloads, func(d feedsync.Download) bool { return d.Error != "" })
-	return e.Report(c.JSON, report, text, !hasFailed)
+	err = e.Report(c.JSON, report, text, !hasFailed)
+	warnOfStragglers(e, &report)
+	return err
+}
+
+func warnOfStragglers(e *command.Env, r *feedsync.Report) {
+	e.WarnOfGaps("a node may lack these feeds", r.Gaps())
 }
 
 func publicationDate(f feedsync.Feed) string { return f.Published.UTC().Format(time.DateOnly) }
@@ -232,9 +243,6 @@ func feedNotes(r *feedsync.Report) string {
 	}
 	for _, kind := range r.Missing {
 		line("Agents need the feed %s, which is missing; see docs/reference/feeds.md.", kind)
-	}
-	for _, n := range r.Nodes {
-		line("Node %s may lack these feeds: %s.", n.Name, n.Reason)
 	}
 	if !r.IsScanning {
 		line("Scanning is off. %s", r.WhyOff)

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
@@ -24,32 +26,19 @@ type Senders struct {
 }
 
 // send runs a request. It prints the report as JSON, or else the result of describe, which also gets
-// the node's home or URL.
-func send(e *command.Env, flags *command.ClusterFlags, r ingesttoken.Request, describe func(ingesttoken.Report, string) string) error {
+// the node's home or URL. It returns the nodes that took no part.
+func send(
+	e *command.Env, flags *command.ClusterFlags, r ingesttoken.Request, describe func(ingesttoken.Report, string) string,
+) ([]fanout.Gap, error) {
 	client, where, err := flags.Connect(e)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	report, err := ctl.Send(e.Ctx, client, ingesttoken.Command, r)
-	switch {
-	case err != nil:
-		return command.WithRemedy(err, where)
-	case flags.JSON:
-		return command.WriteJSON(e.Out, report)
+	if err != nil {
+		return nil, command.WithRemedy(err, where)
 	}
-	return e.Print(describe(report, where))
-}
-
-// note returns a line about some nodes, or "" for no nodes.
-func note(text string, nodes []string) string {
-	if len(nodes) == 0 {
-		return ""
-	}
-	return text + ": " + terminal.Printable(strings.Join(nodes, ", ")) + ".\n"
-}
-
-func noteUnable(r ingesttoken.Report) string {
-	return note("Don't send to these nodes, which run Wazuh or an older Testudo", r.Unable)
+	return report.Gaps(), e.Show(flags.JSON, report, describe(report, where))
 }
 
 type addCmd struct {
@@ -65,12 +54,12 @@ func (c *addCmd) Run(e *command.Env) error {
 	if c.Renew {
 		r.Op = ingesttoken.OpRenew
 	}
-	return send(e, &c.ClusterFlags, r, func(report ingesttoken.Report, where string) string {
+	gaps, err := send(e, &c.ClusterFlags, r, func(report ingesttoken.Report, where string) string {
 		return fmt.Sprintf("The token of sender %s, shown only once:\n\n  %s\n\n", c.Name, report.Token) +
-			c.example(report.Token, where) +
-			note("These nodes didn't answer, and ask the sender to retry until they have the token", report.Unreached) +
-			noteUnable(report)
+			c.example(report.Token, where)
 	})
+	e.WarnOfGaps("a node lacks the token, and takes no logs of this sender yet", gaps)
+	return err
 }
 
 // serviceVariable holds the URL of the API's service in a pod of the Helm chart.
@@ -123,22 +112,23 @@ func (c *removeCmd) Run(e *command.Env) error {
 		r.Op = ingesttoken.OpRemoveOld
 		done = "Sender " + c.Name + " has only its newest token.\n"
 	}
-	return send(e, &c.ClusterFlags, r, func(report ingesttoken.Report, _ string) string {
-		return done + note("These nodes didn't answer, and accept the removed tokens until they reach the master",
-			report.Unreached)
-	})
+	gaps, err := send(e, &c.ClusterFlags, r, func(ingesttoken.Report, string) string { return done })
+	gaps = slices.DeleteFunc(gaps, fanout.Gap.IsUnsupported) // these nodes have no tokens
+	e.WarnOfGaps("a node accepts the removed tokens until it reaches the master", gaps)
+	return err
 }
 
 type listCmd struct{ command.ClusterFlags }
 
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*listCmd) Help() string { return command.IncompleteHelp }
+
 // Run prints the senders.
 func (c *listCmd) Run(e *command.Env) error {
-	return send(e, &c.ClusterFlags, ingesttoken.Request{Op: ingesttoken.OpList}, func(r ingesttoken.Report, _ string) string {
-		return table(r.Senders, e.Width()) +
-			lastRefusal("Unknown and removed senders", r.Strangers) +
-			note("The counts lack these nodes, which didn't answer", r.Unreached) +
-			noteUnable(r)
+	gaps, err := send(e, &c.ClusterFlags, ingesttoken.Request{Op: ingesttoken.OpList}, func(r ingesttoken.Report, _ string) string {
+		return table(r.Senders, e.Width()) + lastRefusal("Unknown and removed senders", r.Strangers)
 	})
+	return e.EndWithGaps(err, gaps)
 }
 
 func table(list []ingesttoken.Entry, width int) string {

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/cli/command"
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
@@ -47,14 +48,11 @@ func (c *sourcesListCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	err = e.Show(c.JSON, list, c.describe(e, list))
-	for _, gap := range list.Gaps {
-		fmt.Fprintf(e.Err, "testudo: the list is incomplete: %s: %s\n", terminal.Printable(gap.Node), terminal.Printable(gap.Reason))
+	gaps := make([]fanout.Gap, len(list.Gaps))
+	for i, gap := range list.Gaps {
+		gaps[i] = fanout.Gap{Node: gap.Node, Detail: gap.Reason}
 	}
-	if err == nil && !list.Complete {
-		return command.CodeError(command.ExitIncomplete)
-	}
-	return err
+	return e.EndWithGaps(e.Show(c.JSON, list, c.describe(e, list)), gaps)
 }
 
 func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {

@@ -45,7 +45,6 @@ func (m *Mover) Drain(ctx context.Context, name string, force bool) error {
 		return fmt.Errorf("can't drain %s: %w", name, err)
 	}
 	m.Progress(name + " takes no new agents, and asks its agents to leave.")
-	m.printUncounted()
 	err := m.await(ctx, func() string {
 		switch s, connected := m.Report.Find(name); {
 		case !connected || s.Unknown != "":
@@ -165,7 +164,7 @@ func (m *Mover) AwaitReturn(ctx context.Context) (err error) {
 }
 
 // Rebalance has the master spread the agents evenly. If ctx ends or the time is up, the master
-// begins no further round.
+// begins no further round. It leaves out the nodes in Report.Gaps.
 func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	m.warnOfDrops(ctx, "")
 	if ctx.Err() != nil {
@@ -176,7 +175,6 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 	}
 	m.IsAccepted = true
 	m.Progress("Agents: " + m.counts() + ".")
-	m.printUncounted()
 
 	master := m.reporter() // another master's progress is that of its own rebalancing
 	err = m.await(ctx, func() string {
@@ -198,8 +196,11 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 		return errors.New("the master has changed or restarted; run the command again")
 	case p.Problem != "":
 		return fmt.Errorf("the agents aren't spread evenly (%s): %s", m.counts(), p.Problem)
+	case len(m.Report.Gaps()) > 0:
+		m.Progress("Rebalanced only the nodes that report their agents: " + m.counts() + ".")
+	default:
+		m.Progress("The agents are spread evenly: " + m.counts() + ".")
 	}
-	m.Progress("The agents are spread evenly: " + m.counts() + ".")
 	return nil
 }
 
@@ -264,15 +265,6 @@ func (m *Mover) printProgress(wait string) {
 	m.lastPrinted = time.Now()
 	if p.Round > 0 {
 		m.round = p.Round
-	}
-}
-
-// printUncounted names the nodes that the counts leave out.
-func (m *Mover) printUncounted() {
-	for _, s := range m.Report.Nodes {
-		if reason := s.Unsupported + s.Unknown; reason != "" {
-			m.Progress(fmt.Sprintf("The agents of %s are neither counted nor moved: %s.", s.Node, reason))
-		}
 	}
 }
 

@@ -44,12 +44,13 @@ func TestMover_SaysWhatIsNotDone(t *testing.T) {
 		report      balance.Report
 		said, fails string
 	}{
-		{drain, balance.Report{Nodes: of(balance.State{Drained: true, Leaving: 1})}, "w are neither counted nor moved: it runs Wazuh", "a still has 1 agent; the drain goes on"},
+		{drain, balance.Report{Nodes: of(balance.State{Drained: true, Leaving: 1})}, "a takes no new agents", "a still has 1 agent; the drain goes on"},
 		{drain, balance.Report{Nodes: of(balance.State{Drained: true, Unsaved: "disk full"})}, "a restart may undo it: disk full", ""},
 		{undrain, balance.Report{Nodes: of(balance.State{Closed: "it can't write alerts"})}, "", "takes no agents, because it can't write alerts"},
 		{undrain, balance.Report{Nodes: of(balance.State{Had: 9}), NoRecall: "auto_rebalance is off"}, "because auto_rebalance is off", ""},
 		{undrain, balance.Report{Nodes: of(balance.State{Had: 9})}, "The master goes on", ""},
 		{rebalance, balance.Report{Nodes: of(balance.State{}), Progress: balance.Progress{Ended: true, Problem: "they came back"}}, "", "(a 0, w unknown): they came back"},
+		{rebalance, balance.Report{Nodes: of(balance.State{}), Progress: balance.Progress{Ended: true}}, "Rebalanced only the nodes that report", ""},
 		{rebalance, balance.Report{Nodes: of(balance.State{})}, "", "the master has changed"},
 	} {
 		m, said := moverOf(t, c.report, func(string) {})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/noderestart"
 )
 
@@ -30,6 +31,7 @@ type Rollout struct {
 
 	Restarted []string
 	Skipped   map[string]string // nodes that the cluster can't restart, with the reason
+	Missing   []fanout.Gap      // nodes that may have needed a restart, but have given no state; none with Names
 }
 
 // Run restarts the nodes, the master last. It stops at the first node that doesn't come back
@@ -117,6 +119,9 @@ func (r *Rollout) choose(report noderestart.Report) (names []string, _ error) {
 		if _, connected := stateOf(report, name); !connected {
 			return nil, fmt.Errorf("no node %s is connected, so nothing was restarted; 'testudo ctl nodes' lists the nodes", name)
 		}
+	}
+	if len(r.Names) == 0 {
+		r.Missing = report.Gaps()
 	}
 	r.Skipped = map[string]string{}
 	for _, s := range slices.Concat(report.Nodes[1:], report.Nodes[:1]) {

@@ -61,6 +61,7 @@ func TestRules(t *testing.T) {
 		"habits":    m.checkHabits(),
 		"headers":   m.checkHeaders(),
 		"retries":   m.checkRetries(),
+		"gaps":      m.checkGaps(),
 		"skips":     m.checkSkips(),
 		"private":   m.checkPrivate(),
 	} {
