@@ -11,6 +11,8 @@ import (
 
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/terminal"
 )
@@ -191,6 +193,7 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 		}
 		return fmt.Errorf("%w; the master begins no further round", err)
 	}
+	m.addAbsent(ctx)
 	switch p := m.Report.Progress; {
 	case !p.Ended || m.reporter() != master:
 		return errors.New("the master has changed or restarted; run the command again")
@@ -202,6 +205,19 @@ func (m *Mover) Rebalance(ctx context.Context) (err error) {
 		m.Progress("The agents are spread evenly: " + m.counts() + ".")
 	}
 	return nil
+}
+
+// addAbsent completes the report of a master of release 0.4, which doesn't list the absent nodes.
+func (m *Mover) addAbsent(ctx context.Context) {
+	if len(m.Report.Missing) > 0 {
+		return
+	}
+	reports, _ := m.Client.Why(ctx, "") // a later master has said all without them
+	for _, r := range reports {
+		if r.State == health.Gone {
+			m.Report.Missing = append(m.Report.Missing, fanout.NewGap(r.Node, fanout.ErrAbsent))
+		}
+	}
 }
 
 // reporter returns the node that has made the latest report.

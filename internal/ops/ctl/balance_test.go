@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
 )
 
@@ -60,6 +61,22 @@ func TestMover_SaysWhatIsNotDone(t *testing.T) {
 		if !m.IsAccepted {
 			t.Errorf("%+v: the request doesn't count as accepted", c.report)
 		}
+	}
+}
+
+func TestMover_NamesTheAbsentNodesOfAnOlderMaster(t *testing.T) {
+	answer := func(value any) operator.Handler {
+		return func(context.Context, []byte) ([]byte, error) { return json.Marshal(value) }
+	}
+	home := serveHome(t, localsock.Commands{Operator: operator.Handlers{
+		balance.Command.Name: answer(balance.Report{Nodes: []balance.State{{Node: "m"}}, Progress: balance.Progress{Ended: true}}),
+		health.Command.Name:  answer(health.Answer{Reports: []health.Report{{Node: "w", State: health.Gone}, {Node: "m", State: health.Well}}}),
+	}})
+	var last string
+	m := &Mover{Client: New(home), Progress: func(line string) { last = line }}
+	err := m.Rebalance(t.Context())
+	if gaps := m.Report.Gaps(); err != nil || len(gaps) != 1 || gaps[0].Node != "w" || strings.Contains(last, "evenly") {
+		t.Errorf("gaps %q and error %v after %q", gaps, err, last)
 	}
 }
 
