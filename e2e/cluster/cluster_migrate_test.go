@@ -25,24 +25,14 @@ func TestMigrate(t *testing.T) {
 	migrate(t, localcluster.Options{Workers: 1})
 }
 
-// The same for clusters of a release without identities, which are first upgraded node by node.
-func TestMigrate_AfterRollingUpgrade(t *testing.T) {
-	previous := need.SharedKeyBinary.Require(t)
-	for name, o := range map[string]localcluster.Options{
-		"fixed master":              {Workers: 2},
-		"three masters":             {Workers: 3, Masters: 3},
-		"two masters and a witness": {Workers: 2, Masters: 2, Witness: true},
-	} {
-		t.Run(name, func(t *testing.T) {
-			o.Program = previous
-			o.Prepare = fitEarlierRelease
-			migrate(t, o)
-		})
-	}
+// The same for two masters and a witness of the previous release, which are first upgraded node by node.
+func TestPreviousRelease_UpgradeAndThenMigrate(t *testing.T) {
+	previous := need.PreviousRelease.Require(t)
+	migrate(t, localcluster.Options{Workers: 2, Masters: 2, Witness: true, Program: previous, Prepare: fitEarlierRelease})
 }
 
 // fitEarlierRelease reduces testudo.yaml to the sections with addresses, and lets the node's program
-// install its own ruleset. An earlier release can't load today's files.
+// install its own ruleset. The previous release needn't be able to load today's files.
 func fitEarlierRelease(n *localcluster.Node) error {
 	text := regexp.MustCompile(`(?m)^\s*(#.*)?\n`).ReplaceAllString(e2e.ReadFile(n, layout.Settings), "")
 	kept := regexp.MustCompile(`(?m)^(metrics|enrolment|masters):\n( .*\n)+`).FindAllString(text, -1)

@@ -17,10 +17,10 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// Nodes of this release and of one that knows only whole files agree on keys and groups, under a
+// Nodes of this release and of the one before, with a shared key, agree on keys and groups under a
 // master of either release. Each master starts from the files that the other one has left.
-func TestMixed_KeysAndGroups(t *testing.T) {
-	previous := need.SharedKeyBinary.Require(t)
+func TestPreviousRelease_KeysAndGroups(t *testing.T) {
+	previous := need.PreviousRelease.Require(t)
 	current, err := os.Executable()
 	check.Must(t, err)
 	t.Run("fixed master", func(t *testing.T) {
@@ -31,7 +31,7 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 		for _, program := range []string{current, previous} {
 			master.SetProgram(program)
 			check.Must(t, master.Stop(e2e.Within(t, time.Minute)), master.Start(), master.WaitReady(e2e.Within(t, time.Minute)))
-			m.change(program == current)
+			m.change()
 		}
 	})
 	t.Run("elected master", func(t *testing.T) {
@@ -44,7 +44,7 @@ func TestMixed_KeysAndGroups(t *testing.T) {
 		for _, next := range []*localcluster.Node{upgraded, old} {
 			e2e.MustRun(t, f.Master(), "ctl", "masters", "transfer", next.Name)
 			check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
-			m.change(next == upgraded)
+			m.change()
 		}
 	})
 }
@@ -57,15 +57,15 @@ type mixed struct {
 	groups map[agent.ID]string // of the others; "" for a removed agent
 }
 
-// newMixed enrols so many agents that this release wipes removed keys in place, and makes the first changes.
+// newMixed enrols so many agents that the master wipes removed keys in place, and makes the first changes.
 func newMixed(t *testing.T, f *localcluster.Cluster) *mixed {
 	m := &mixed{t: t, f: f, keys: e2e.NewKeys(t, f.Master(), 400), groups: map[agent.ID]string{}}
-	m.change(false)
+	m.change()
 	return m
 }
 
 // change removes, enrols and regroups agents, and waits until all nodes know that.
-func (m *mixed) change(wipes bool) {
+func (m *mixed) change() {
 	t, master, group := m.t, m.f.Master(), fmt.Sprint("group-", len(m.groups))
 	t.Helper()
 	e2e.MustRun(t, master, "groups", "create", group)
@@ -81,7 +81,7 @@ func (m *mixed) change(wipes bool) {
 		m.groups[key.ID] = group + ",default"
 	}
 	m.keys = m.keys[3:]
-	if wipes && !strings.Contains(e2e.ReadFile(master, layout.Keys), "#      ") {
+	if !strings.Contains(e2e.ReadFile(master, layout.Keys), "#      ") {
 		t.Fatal("the master has wiped no line")
 	}
 	e2e.WaitEqual(t, m.f, time.Minute)

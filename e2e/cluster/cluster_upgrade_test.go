@@ -20,11 +20,11 @@ import (
 	"testudo/internal/testkit/need"
 )
 
-// A cluster of the previous release is upgraded node by node while agents enrol and send
-// events. It is then made highly available without downtime, and must survive the loss of
+// A cluster of the previous release, with a fixed master and a shared key, is upgraded node by node while
+// agents enrol and send events. It is then made highly available without downtime, and must survive the loss of
 // its master.
-func TestUpgrade_RollingAndThenHighlyAvailable(t *testing.T) {
-	previous := need.PreviousBinary.Require(t)
+func TestPreviousRelease_UpgradeAndThenHighlyAvailable(t *testing.T) {
+	previous := need.PreviousRelease.Require(t)
 	current, err := os.Executable()
 	check.Must(t, err)
 	prepare := func(n *localcluster.Node) error { return errors.Join(fitEarlierRelease(n), renameMaster(n)) }

@@ -20,7 +20,7 @@ const (
 	safeEvent    = `1:/log:{"door":"safe"}`
 )
 
-// earlierSilence returns a silence of tillEvent, as earlier releases have saved it.
+// earlierSilence returns a silence of tillEvent, as Testudo 0.3 has saved it.
 func earlierSilence(id int, agent string) (file, text string) {
 	return fmt.Sprintf("etc/rules/zz_silenced_%d.xml", id), fmt.Sprintf(`<group name="silenced,">
   <rule id="%d" level="1">

@@ -68,7 +68,7 @@ func (m *masterRole) handlers() operator.Handlers {
 }
 
 // handlers returns a worker's handlers of operators' commands. A relayed command needs a line here
-// only if the worker does more than pass it on, such as standing in for an older master.
+// only if the worker does more than pass it on, such as standing in for a Wazuh master.
 func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
 	h := operator.Handlers{
 		authority.Command.Name:    w.identities.Handle,

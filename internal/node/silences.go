@@ -21,7 +21,7 @@ const (
 )
 
 // silenceSweeper deletes the files of expired silences. Each Testudo node ends a silence by itself;
-// the deletion ends it on Wazuh and older nodes, and records the expiry in the history.
+// the deletion ends it on Wazuh nodes, and records the expiry in the history.
 type silenceSweeper struct {
 	master *masterRole
 	files  *editapi.API
@@ -50,7 +50,7 @@ func (s silenceSweeper) run(ctx context.Context) error {
 		}
 		if err != nil {
 			failures.Fail(s.log, slog.LevelWarn,
-				"Can't delete expired silences, so they stay in force on nodes that run Wazuh or an earlier release; retrying.",
+				"Can't delete expired silences, so they stay in force on nodes that run Wazuh; retrying.",
 				slog.Any("error", err))
 		}
 		wakeup.WaitUntil(ctx, changed, due)

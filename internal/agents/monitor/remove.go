@@ -32,7 +32,7 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 		return nil
 	}
 	// After a takeover, remove no agent until RemoveAfter has passed. This node's copy of
-	// the states may be behind, and a master of an older release has sent it none.
+	// the states may be behind, and a Wazuh master has sent it none.
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}

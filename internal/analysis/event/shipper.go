@@ -10,7 +10,7 @@ import (
 //
 //	H:NAME:LINE \0 TIME \0 FIELD \0 VALUE \0 FIELD \0 VALUE ...
 //
-// TIME is in Unix nanoseconds, or 0. An earlier release ends the text at the first zero byte.
+// TIME is in Unix nanoseconds, or 0. Testudo 0.3 ends the text at the first zero byte.
 
 // ShipperPrefix begins the names of a trailer's fields. An event can have these fields whichever
 // decoder matched it.

@@ -34,7 +34,7 @@ func (h *Handler) addSilence(r *request, p *silencePage, chosen []silencedraft.V
 // uploadException saves the exception as an upload of rules, for a master that lacks POST /silences.
 func (h *Handler) uploadException(r *request, x *silencedraft.Exception, chosen []silencedraft.Value, note silencedraft.Note) (string, error) {
 	if !note.Expires.IsZero() {
-		return "", errcode.New(errcode.InvalidSilence, "it can’t expire, because the master runs Wazuh’s analysis or an earlier Testudo")
+		return "", errcode.New(errcode.InvalidSilence, "it can’t expire, because the master runs Wazuh’s analysis")
 	}
 	name, err := x.Save(chosen, note, func(f silencedraft.File) error {
 		var answer affected[json.RawMessage]

@@ -85,7 +85,7 @@ func (c *agentDataCmd) Run(e *command.Env) error {
 	return err
 }
 
-// noteUnknownAge warns about data without an age. Wazuh and older Testudo nodes give none, and
+// noteUnknownAge warns about data without an age. Wazuh nodes give none, and
 // answer after a move with the rows that they happen to have.
 func noteUnknownAge(e *command.Env, id agent.ID, asOf time.Time) {
 	if asOf.IsZero() && id != agent.Manager {

@@ -74,5 +74,5 @@ func notForgotten(r health.ForgetResult) error {
 		absent := strings.Join(r.Absent, ", ") + spelling.SuggestAmong(r.Absent, r.Node)
 		return fmt.Errorf("the master knows no node %s; absent workers: %s", name, terminal.Printable(absent))
 	}
-	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh or an older Testudo, which lack the command", name)
+	return fmt.Errorf("can't forget %s: this node or its master runs Wazuh, which lacks the command", name)
 }

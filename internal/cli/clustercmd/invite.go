@@ -163,7 +163,7 @@ type ctlMigrateCmd struct {
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*ctlMigrateCmd) Help() string {
 	return "No node stops, and agents stay connected. You can repeat the command. " +
-		"The exit code is 1 if a Testudo node still uses the shared key, for example because it is absent or too old."
+		"The exit code is 1 if a Testudo node still uses the shared key, for example because it is absent."
 }
 
 // Run gives each node that uses the shared key an identity.

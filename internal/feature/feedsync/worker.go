@@ -55,7 +55,7 @@ func (w *Worker) Handle(ctx context.Context, r Request) (Answer, error) {
 	switch {
 	case r.Op == OpBusy:
 	case w.store.view().isSupplier:
-		note = "These feeds serve only this worker, because its master runs Wazuh's scanner, Wazuh or an older Testudo."
+		note = "These feeds serve only this worker, because its master runs Wazuh or Wazuh's scanner."
 	case r.Op == OpList && w.link.Master() == nil:
 		note = "These are this worker's own copies, because it isn't connected to a master."
 	default:

@@ -27,7 +27,7 @@ func TestConnection_Supersedes(t *testing.T) {
 		"stopped, active":              {left(100, 104, CodeStopped, NoAlert), active(100), true},
 		"restarted within a second":    {left(100, 100, CodeStopped, NoAlert), active(100), false},
 		"owed, its own report":         {left(100, 700, CodeSilent, AlertOwed), left(100, 700, CodeSilent, NoAlert), true},
-		"reset, an older release's":    {left(100, 900, CodeReset, AlertOwed), left(100, 700, CodeSilent, NoAlert), false},
+		"reset, without an alert":      {left(100, 900, CodeReset, AlertOwed), left(100, 700, CodeSilent, NoAlert), false},
 	} {
 		if first, second := c.first.Supersedes(c.second), c.second.Supersedes(c.first); first != c.firstWins || second {
 			t.Errorf("%s: the first wins: %v; the second: %v", name, first, second)

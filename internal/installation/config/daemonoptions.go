@@ -101,7 +101,7 @@ func (o *optionFile) apply(c *Config, f *field, value optionValue) bool {
 		c.sources[f.path] = o.source(value.line)
 	case strings.Contains("\n"+o.saved, "\n"+f.path+"="):
 		o.errorf(value.line, f.path, "%s", err)
-	default: // the line isn't exactly NAME=VALUE; only warn, because earlier releases skipped it
+	default: // the line isn't exactly NAME=VALUE; only warn, because Testudo 0.1 skipped it
 		o.warnf(value.line, f.path, "%s; the line is ignored", err)
 		return false
 	}

@@ -68,7 +68,7 @@ func settingFields() []field {
 		{path: "trusted_proxies", at: func(c *Config) any { return &c.Testudo.TrustedProxies },
 			doc: "Addresses or networks of your load balancers, such as [192.0.2.1, 10.0.0.0/24]. They may\nname the real client with the PROXY protocol, and at the API with X-Forwarded-For."},
 		{path: RefuseKeySetting, at: func(c *Config) any { return &c.Testudo.RefuseSharedKey },
-			doc: "On the master: admit only nodes that have an identity, and none with the <key> of\nossec.conf. Wazuh nodes and older Testudo nodes can't connect then."},
+			doc: "On the master: admit only nodes that have an identity, and none with the <key> of\nossec.conf. Wazuh nodes can't connect then."},
 		{path: "auto_rebalance", at: func(c *Config) any { return &c.Testudo.AutoRebalance },
 			doc: "On the master: after a node's restart or drain, move as many agents back to it as it\nhad, up to its share. With false, only 'testudo ctl rebalance' moves agents."},
 		{path: FollowSetting, check: oneOf(Auto, "true", "false"), at: func(c *Config) any { return &c.Testudo.Follow },

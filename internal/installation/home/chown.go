@@ -105,7 +105,7 @@ func (c chowner) giveRows(enrols bool) error {
 	return errors.Join(failed...)
 }
 
-// giveLeftovers repairs an ordinary user's home, in which earlier releases gave files to root or to
+// giveLeftovers repairs an ordinary user's home, in which Testudo before 0.4 gave files to root or to
 // Account. It skips mounts, and ignores errors, which the node reports if it needs the file.
 func (c chowner) giveLeftovers() {
 	c.alsoFrom = account().UID

@@ -32,7 +32,7 @@ func TestOwner(t *testing.T) {
 	}
 }
 
-// Earlier releases left root's files in a user's home.
+// Testudo before 0.4 left root's files in a user's home.
 func TestHandOver_Leftovers(t *testing.T) {
 	need.Root.Require(t)
 	const user = 4711

@@ -253,7 +253,6 @@ func (s Spec) settings() ([]byte, error) {
 		set["version"] = s.Version
 	}
 	if s.Role != "" { // an existing installation keeps its way of counting
-		// Nodes of earlier releases refuse to join with this setting. They couldn't load the new home's rules either.
 		set["correlation.event_time"] = "true"
 	}
 	switch s.Metrics {

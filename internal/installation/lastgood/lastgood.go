@@ -98,7 +98,7 @@ func Load(dir string) (Saved, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return Saved{}, nil
 	}
-	if saved.Accepted == nil { // an earlier release wrote the file
+	if saved.Accepted == nil { // Testudo 0.3 wrote the file
 		saved.Accepted = maps.Clone(saved.Proven)
 	}
 	return saved, err

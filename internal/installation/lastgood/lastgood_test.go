@@ -32,7 +32,7 @@ func newHome(t *testing.T) *config.Config {
 	}
 	cfg, problems := config.Load(config.LoadOptions{Home: dir})
 	check.Must(t, config.Error(problems))
-	check.Must(t, Update(dir, func(s *Saved) { s.Proven = Read(cfg) })) // as an earlier release saved it
+	check.Must(t, Update(dir, func(s *Saved) { s.Proven = Read(cfg) })) // as Testudo 0.3 saved it
 	return cfg
 }
 

@@ -185,6 +185,6 @@ func Notice(limits []config.Limit) string {
 		return ""
 	}
 	return fmt.Sprintf("These settings have a retention (%s). "+
-		"It waits a day before it deletes old alerts or logs, except on nodes of an earlier release. "+
+		"It waits a day before it deletes old alerts or logs. "+
 		"Raise it by then, or confirm it with 'testudo alerts prune'.", config.JoinLimits(limits))
 }

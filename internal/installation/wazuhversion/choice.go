@@ -64,7 +64,7 @@ type Choice struct {
 	// if any.
 	RefusedName string
 	// Created is when a node first started in the home. It is zero if the home had been used
-	// before, by Wazuh or by an earlier Testudo.
+	// before, by Wazuh or by Testudo 0.1.
 	Created time.Time
 
 	followers []string // see Chooser.Followers
@@ -96,7 +96,7 @@ func Choose(home, setting string) (Choice, error) {
 	case !hasRun(home) && c.Installed == (Release{}):
 		last.Created = time.Now().UTC().Truncate(time.Second)
 	case hasRun(home) && c.Presented.Compare(Baseline) < 0:
-		// The home has no saved version, but an earlier Testudo presented Baseline here.
+		// The home has no saved version, but Testudo 0.1 presented Baseline here.
 		// Don't go below that, because the agents may already have that release.
 		last.Version = Baseline
 	}

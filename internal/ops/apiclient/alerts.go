@@ -53,9 +53,9 @@ func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearc
 	refusal, isRefused := errors.AsType[*client.Error](err)
 	switch {
 	case isRefused && refusal.Status == http.StatusNotFound && strings.HasPrefix(refusal.Message, "404"):
-		return nil, fmt.Errorf("the node runs Wazuh or an older Testudo, whose API has no alerts: %w", err)
+		return nil, fmt.Errorf("the node runs Wazuh or a Testudo before 0.3, whose API has no alerts: %w", err)
 	case isRefused && strings.Contains(refusal.Message, "state not in spec"):
-		return nil, fmt.Errorf("the node runs an older Testudo, which has no inbox; upgrade it: %w", err)
+		return nil, fmt.Errorf("the node runs a Testudo before 0.4, which has no inbox; upgrade it: %w", err)
 	case err != nil:
 		return nil, err
 	}

@@ -63,7 +63,7 @@ func (r *restorer) discard() error {
 	return err
 }
 
-// MergeSetAside merges the alerts that an earlier release has restored beside the home's own, where
+// MergeSetAside merges the alerts that Testudo before 0.4 has restored beside the home's own, where
 // no search reads them. The caller holds the home's lock, and hasn't opened the files of alerts.
 func MergeSetAside(ctx context.Context, dir string) (Result, error) {
 	r, err := new(Contents).newRestorer(Target{Dir: dir})

@@ -23,7 +23,7 @@ func (c *Client) Identities(ctx context.Context, request authority.Request) (rep
 	}
 	report, err = Send(ctx, c, cmd, request)
 	if c.lacksCommand(err) {
-		err = errors.New("the node or its master runs Wazuh or an older Testudo, whose nodes can only share a key")
+		err = errors.New("the node or its master runs Wazuh or a Testudo before 0.3, whose nodes can only share a key")
 	}
 	return report, err
 }

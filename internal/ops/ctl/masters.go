@@ -17,7 +17,7 @@ import (
 )
 
 // ErrNoElections is returned by Client.Masters if the node lacks the command.
-var ErrNoElections = errors.New("the node runs Wazuh or an older Testudo, which can't elect a master")
+var ErrNoElections = errors.New("the node runs Wazuh or Testudo 0.1, which can't elect a master")
 
 // Masters sends a request about the master-eligible nodes, and waits until it is done.
 func (c *Client) Masters(ctx context.Context, request failover.Request) (report failover.Report, err error) {

@@ -13,7 +13,7 @@ import (
 func (c *Client) SharedKey(ctx context.Context, request sharedkey.Request) (report sharedkey.Report, err error) {
 	report, err = Send(ctx, c, sharedkey.Command, request)
 	if c.lacksCommand(err) {
-		err = errors.New("the node runs Wazuh or an older Testudo; change <key> on each node by hand")
+		err = errors.New("the node runs Wazuh or a Testudo before 0.3; change <key> on each node by hand")
 	}
 	return report, err
 }

@@ -84,7 +84,7 @@ func (m *Merge) mergeDay(ctx context.Context, d *day) error {
 		return err
 	}
 
-	isOwnSeal := d.ownSeal != "" && !d.hasAside() // an earlier release has copied the backup's
+	isOwnSeal := d.ownSeal != "" && !d.hasAside() // Testudo before 0.4 has copied the backup's
 	d.isAltered = isOwnSeal && d.seal.Covers(archived) && !d.seal.Covers(own)
 	isBackupAltered := d.archivedSeal != "" && !d.hasAside() && !d.archivedSeal.Covers(archived)
 	hasOriginal := isBackupAltered && len(d.parts) > 0 && d.archivedSeal.Covers(own)

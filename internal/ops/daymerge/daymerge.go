@@ -40,7 +40,7 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// asideSuffix ends the files that an earlier release has restored beside the home's own.
+// asideSuffix ends the files that Testudo before 0.4 has restored beside the home's own.
 const asideSuffix = ".restored"
 
 var allSeries = []dayfile.Series{
@@ -71,7 +71,7 @@ func NeedsText(name string) bool {
 }
 
 // Backup describes the source of a restore. With the zero value, a Merge takes in only the files
-// that an earlier release has set aside.
+// that Testudo before 0.4 has set aside.
 type Backup struct {
 	Files      map[string]File // by path in the home
 	Made       time.Time
@@ -121,7 +121,7 @@ func Plan(home confine.Dir, b Backup) (*Merge, error) {
 	return m, nil
 }
 
-// HasSetAside reports whether an earlier release has restored files into a home that no search reads.
+// HasSetAside reports whether Testudo before 0.4 has restored files into a home that no search reads.
 func HasSetAside(home confine.Dir) bool {
 	return slices.ContainsFunc(list(home), func(name string) bool { return strings.HasSuffix(name, asideSuffix) })
 }

@@ -21,7 +21,7 @@ func (x *exam) cluster(ctx context.Context) {
 	if !x.answers() || x.isWorker() {
 		return
 	}
-	states, _ := x.client.Restart(ctx, noderestart.Request{}) // an older node has no states
+	states, _ := x.client.Restart(ctx, noderestart.Request{}) // a Wazuh node has no states
 	for _, s := range states.Nodes {
 		if s.Own && s.Node != x.Node {
 			x.fine("Node %s keeps its own settings, so the master's changes don't reach it; see %s.",

@@ -92,7 +92,7 @@ const requestTimeout = 10 * time.Second
 func Examine(ctx context.Context, dir string) Report { return examine(ctx, dir, requestTimeout) }
 
 // Glance returns the errors in the configuration on disk, a lack of space, and an open enrolment.
-// The "status --url" of older releases asks for them.
+// The "status --url" of Testudo 0.3 asks for them.
 func Glance(ctx context.Context, dir string) Report {
 	x := &exam{Report: Report{Home: dir}}
 	x.cfg, x.problems = home.ReadConfig(dir, home.StartedAs(dir))

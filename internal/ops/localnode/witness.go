@@ -32,7 +32,7 @@ type Witness struct {
 // DefaultElectionTimeout is the default of limits.election_timeout.
 const DefaultElectionTimeout = 500 * time.Millisecond
 
-// RestartSignal makes a witness start again in its process. Earlier releases ignore it.
+// RestartSignal makes a witness start again in its process. Testudo before 0.4 ignores it.
 const RestartSignal = syscall.SIGUSR1
 
 // UseIdentity fills in the options that weren't given from the directory of a witness that has joined.

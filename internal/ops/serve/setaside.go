@@ -8,7 +8,7 @@ import (
 	"testudo/internal/ops/backup"
 )
 
-// mergeSetAside makes the alerts searchable that a restore of an earlier release has set aside.
+// mergeSetAside makes the alerts searchable that a restore by Testudo before 0.4 has set aside.
 func (r *runner) mergeSetAside(ctx context.Context) {
 	if !r.Config.Runs(config.AnalysisService) {
 		return // Wazuh's daemon may be writing the files

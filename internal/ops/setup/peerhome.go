@@ -37,7 +37,7 @@ func (p *Peer) completeHome() {
 	}
 }
 
-// allowIPv6 opens the ports of an earlier release's or a restored home to IPv6. Mounted settings
+// allowIPv6 opens the ports of a restored home, or one of Testudo 0.3, to IPv6. Mounted settings
 // can't do that, because each node has its own addresses.
 func (p *Peer) allowIPv6(cfg *config.Config) error {
 	agents := cfg.Remote.Secure

@@ -82,7 +82,7 @@ type Condition struct {
 	Severity Severity  `json:"severity"`
 	Since    time.Time `json:"since"`
 
-	// These fields come from the Declaration. Older nodes don't send them.
+	// These fields come from the Declaration.
 	Title     string   `json:"title,omitempty"`
 	CoveredBy []string `json:"covered_by,omitempty"` // shared between copies; don't modify it
 	Shared    bool     `json:"shared,omitempty"`

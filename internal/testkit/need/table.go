@@ -38,18 +38,6 @@ var (
 		remedy: "run .ci/run upgrade, or see CONTRIBUTING.md",
 		find:   variable("TESTUDO_PREVIOUS_RELEASE"),
 	})
-	// PreviousBinary is the executable of an earlier Testudo release.
-	PreviousBinary = row(Need{
-		tests:  "the rolling upgrade",
-		remedy: "it must name the binary of a release without the election",
-		find:   variable("TESTUDO_PREVIOUS_BINARY"),
-	})
-	// SharedKeyBinary is the executable of a Testudo release whose nodes can't join.
-	SharedKeyBinary = row(Need{
-		tests:  "mixed clusters, and the upgrade before a move to identities",
-		remedy: "it must name the binary of commit 0c198bd5",
-		find:   variable("TESTUDO_SHARED_KEY_BINARY"),
-	})
 	// GeoIPRuleTests is a directory with Wazuh's rule tests for GeoIP.
 	GeoIPRuleTests = row(Need{
 		tests:  "Wazuh's rule tests for GeoIP",

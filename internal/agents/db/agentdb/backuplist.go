@@ -62,7 +62,7 @@ func ListBackups(dir string) ([]BackupInfo, error) {
 func describeBackup(dir string, info fs.FileInfo) BackupInfo {
 	name, modified := info.Name(), info.ModTime().Unix()
 	made, order, err := readBackupComment(filepath.Join(dir, name))
-	if err != nil { // no such header comment: made by Wazuh or an earlier Testudo release
+	if err != nil { // no such header comment: made by Wazuh or Testudo 0.1
 		made = modified
 		if named, _ := backupDate(name); info.ModTime().Sub(named) > zoneSpread {
 			made = named.Unix() // mtime is far later than the date in the name, so the file is a copy

@@ -153,7 +153,7 @@ func (s *Store) DisconnectedBefore(ctx context.Context, before int64, limit int)
 
 // FillUnknownTimes replaces two kinds of missing time with the current time:
 // registration times, and the disconnection times of disconnected agents. Other
-// programs and older releases store 0 there, which clients take to mean 1970 or "still
+// programs and Testudo 0.1 store 0 there, which clients take to mean 1970 or "still
 // connected".
 func (s *Store) FillUnknownTimes(ctx context.Context) error {
 	return s.updateMatching(ctx, traitUnknownTime, (*record).hasUnknownTime, func(t *tx, id agent.ID) error {

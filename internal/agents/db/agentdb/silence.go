@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// silenceTable creates the table that stores record.alert. Wazuh and older releases ignore it, so
+// silenceTable creates the table that stores record.alert. Wazuh and Testudo 0.3 ignore it, so
 // a row counts only while the agent is disconnected since the same time.
 const silenceTable = "CREATE TABLE IF NOT EXISTS t_silence (id INTEGER PRIMARY KEY, since INTEGER, sent INTEGER NOT NULL)"
 

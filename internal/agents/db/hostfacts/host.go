@@ -94,7 +94,7 @@ const (
 	Unreadable         // its database can't be read
 	Stale              // it is synchronising them, as after a move
 	NodeAbsent         // its node doesn't answer
-	NodeUnable         // its node runs Wazuh or an earlier Testudo
+	NodeUnable         // its node runs Wazuh or an external database
 	Oversized          // its facts exceed a limit, so some are left out
 	Elsewhere          // a worker answers, and the agent isn't its own
 )
@@ -106,7 +106,7 @@ var reasons = [...]string{
 	Unreadable:     "its node can't read its database",
 	Stale:          "its inventory isn't synchronised yet",
 	NodeAbsent:     "its node doesn't answer",
-	NodeUnable:     "its node runs Wazuh's database or an earlier Testudo",
+	NodeUnable:     "its node runs Wazuh's database",
 	Oversized:      "its inventory exceeds a size limit",
 	Elsewhere:      "it isn't at this worker, and the master can't answer",
 }

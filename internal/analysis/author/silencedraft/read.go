@@ -48,7 +48,7 @@ func (c Condition) String() string {
 var errEdited = errors.New("its file was edited into another form; read the file to see what it does")
 
 // Read summarises the file of an exception. It parses the rule or filter itself, so it also reads the
-// files of earlier releases, and edited values. It fails if a summary would leave something out.
+// files of Testudo 0.3, and edited values. It fails if a summary would leave something out.
 func Read(f File) (Summary, error) {
 	if ruleset.IsSigma(f.Name) {
 		return readFilter(f)

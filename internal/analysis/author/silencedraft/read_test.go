@@ -25,7 +25,7 @@ func checkReadsBack(t testing.TB, f File, x *Exception, chosen []Value) {
 	}
 }
 
-// Files as earlier releases have saved them.
+// Files as Testudo 0.3 has saved them.
 const (
 	earlierRule = `<group name="silenced,">
   <rule id="900002" level="1">

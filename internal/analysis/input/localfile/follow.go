@@ -47,7 +47,7 @@ type follower struct {
 	s          *sender
 	now        time.Time // when the round began
 	isStarting bool      // no round has ended yet
-	hasRun     bool      // Wazuh or an older release ran here (there are alerts but no positions), so skip old lines
+	hasRun     bool      // Wazuh or Testudo before 0.3 ran here (there are alerts but no positions), so skip old lines
 	isDirty    bool      // the positions differ from the saved ones
 	cannotSave bool      // a save has failed in this round
 	obstacles  []obstacle

@@ -69,7 +69,7 @@ func newJournal(c *Collector, keepUnknown bool) *journal {
 			at = &cursor{Version: formatVersion}
 		}
 		save(c, cursorFile, *at)
-	case at.boot() == "" && at.Since > c.started.UnixMicro(): // an earlier release saved it, before the clock was set back
+	case at.boot() == "" && at.Since > c.started.UnixMicro(): // Testudo 0.3 saved it, before the clock was set back
 		at = cursorAt(c.started)
 		save(c, cursorFile, *at)
 	}

@@ -35,7 +35,7 @@ type converter struct {
 
 // convert appends the document of a record to dst, and fills c.found.
 func (c *converter) convert(dst, record []byte) ([]byte, error) {
-	if !utf8.Valid(record) { // written by Wazuh or an earlier release
+	if !utf8.Valid(record) { // written by Wazuh or Testudo 0.2
 		record = jsontext.RepairUTF8(bytes.Clone(record), 0)
 	}
 	c.in, c.found = jsontext.NewScanner(record, jsontext.Strict), found{address: -1, suffix: -1}

@@ -165,7 +165,7 @@ func (s *Service) leftovers() map[string]*runner {
 		s.c.Log.Warn("Responses that ran under another account may still be in force; undo them by hand and delete the directory.", slog.String("directory", other))
 	}
 	for key, record := range records {
-		if record.Program == builtinFirewall { // from an earlier release; the block ends by itself
+		if record.Program == builtinFirewall { // from Testudo 0.3; the block ends by itself
 			_ = s.store.remove(key) // the next start tries again
 			delete(records, key)
 			continue

@@ -113,11 +113,9 @@ func TestForwardedEvent_RoundTrip(t *testing.T) {
 	if got, err := parseForwarded(record); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v %+v, %v", got, got.Event, err)
 	}
-	withoutTime := len(record) - 3
-	withoutSigma := withoutTime - len("\x0212345678\x02\x02u\x02v") // lengths of the records of older releases
-	withoutSender := withoutSigma - len("\x02\x04fw")
+	withoutTime := len(record) - 3 // as Testudo 0.3 has saved it
 	for size := range record {
-		if _, err := parseForwarded(record[:size]); (err == nil) != (size == withoutTime || size == withoutSigma || size == withoutSender) {
+		if _, err := parseForwarded(record[:size]); (err == nil) != (size == withoutTime) {
 			t.Errorf("the first %d bytes: %v", size, err)
 		}
 	}

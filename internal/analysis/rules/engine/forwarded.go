@@ -102,15 +102,13 @@ func parseForwarded(record []byte) (forwardedEvent, error) {
 		}
 	}
 	e.Dynamic = r.fields()
-	if len(r.rest) > 0 && r.flag() { // optional: records from older releases end before this flag
+	if r.flag() {
 		e.Reparsed, e.Sender = true, r.text()
 	}
-	if len(r.rest) > 0 { // optional too
-		for range r.length() {
-			s.Sigma = append(s.Sigma, sigmaMatch{r.hash(), r.fields()})
-		}
+	for range r.length() {
+		s.Sigma = append(s.Sigma, sigmaMatch{r.hash(), r.fields()})
 	}
-	if len(r.rest) > 0 { // a record of an earlier release ends before these fields
+	if len(r.rest) > 0 { // the evidence that Testudo 0.3 has saved ends before these fields
 		e.Repeats = min(max(r.number(), 0), rule.MaxFrequency)
 		e.Refinement = r.text()
 		s.Delay = r.delay()

@@ -43,7 +43,7 @@ func (s *Snapshot) lacksAnalyst() bool {
 	return true
 }
 
-// addAnalyst adds the role to the database of an earlier release. It returns the new content, or
+// addAnalyst adds the role to a database of Wazuh or of Testudo before 0.4. It returns the new content, or
 // the argument "before" if the change fails.
 func (s *Store) addAnalyst(ctx context.Context, before *Snapshot) *Snapshot {
 	if !s.cfg.AddsAnalyst || !before.lacksAnalyst() {

@@ -9,7 +9,7 @@ import (
 // Notes and records name their author only by name. So the name of a removed person stays reserved
 // for that person's account.
 
-// removedTable holds the latest maxObjects removed people. Wazuh and earlier releases ignore it.
+// removedTable holds the latest maxObjects removed people. Wazuh and Testudo 0.3 ignore it.
 const removedTable = "testudo_removed_people"
 
 // removedPerson is a row of removedTable.

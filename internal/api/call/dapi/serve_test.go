@@ -40,7 +40,7 @@ func TestFirstReply(t *testing.T) {
 		{"not a request", []string{session.FeatureReplies}, []byte("{}"), textQueued, "dapi_err 7 {"},
 		{"slow", []string{session.FeatureReplies}, slow, textQueued, `t_dapi_res 7 {"__wazuh_result__"`},
 		{"long", []string{session.FeatureReplies}, long, textQueued, "dapi_res 7 "},
-		{"older node", nil, quick, textQueued, `t_dapi_res 7 {"__wazuh_result__"`},
+		{"without the feature", nil, quick, textQueued, `t_dapi_res 7 {"__wazuh_result__"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			inBubble(t, func(t *testing.T) {

@@ -72,7 +72,7 @@ type Sight struct {
 	AgentName   string `json:"agent_name"`
 	Open        int    `json:"open,omitempty"` // the number of alerts in this state
 	Closed      int    `json:"closed,omitempty"`
-	Uncovered   int    `json:"uncovered,omitempty"` // open alerts outside the cover, as on a node of an earlier release
+	Uncovered   int    `json:"uncovered,omitempty"` // open alerts outside the cover, as on a node that can't get the inbox
 
 	// StaysTaken is set in a closing that covers only the older of the alerts that the owner has taken.
 	StaysTaken bool `json:"stays_taken,omitempty"`

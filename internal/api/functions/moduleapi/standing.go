@@ -29,7 +29,7 @@ const handoverWait = 2 * time.Second
 
 const someStale = "The returned information may be incomplete or outdated"
 
-// The reasons travel with the errors, because Wazuh and older nodes don't know their codes.
+// The reasons travel with the errors, because Wazuh nodes don't know their codes.
 const (
 	whyStale       = "the agent's data isn't synchronised yet after a move or a loss"
 	whyUnreachable = "the node that has the agent's data doesn't answer"

@@ -218,7 +218,7 @@ func TestStream_BesideAnOlderWorker(t *testing.T) {
 		pairtest.Quiet(15 * time.Second)
 		sameGroups(t, src.Store, older, 3)
 		if !w.Ready() {
-			t.Error("the older worker isn't ready")
+			t.Error("the worker without the feature isn't ready")
 		}
 		stop()
 		assign(t, src.Store, "syncreq", 2, "db")

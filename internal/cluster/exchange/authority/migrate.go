@@ -67,14 +67,11 @@ func (m *Master) migrate(ctx context.Context, replaceSettings bool) (outcomes []
 func (m *Master) invitableLink(name string) (*link, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	switch l := m.links[name]; {
-	case l == nil:
+	l := m.links[name]
+	if l == nil || !l.session.PeerHas(feature) { // a new session has no features until its introduction
 		return nil, errors.New("it isn't connected; start it")
-	case !l.session.PeerHas(feature):
-		return nil, errors.New("it runs an older Testudo; upgrade it")
-	default:
-		return l, nil
 	}
+	return l, nil
 }
 
 // migrateWorker gives a connected worker an identity. It returns the names of the settings that
@@ -128,7 +125,7 @@ func (m *Master) migrateWitness(ctx context.Context, v replica.Member) error {
 		return err
 	}
 	if !m.await(ctx, func() bool { return m.current.hasJoined(v.Name) }) {
-		return errors.New("it hasn't taken its identity; upgrade it if it runs an older Testudo, or else see its log")
+		return errors.New("it hasn't taken its identity; see its log")
 	}
 	return nil
 }

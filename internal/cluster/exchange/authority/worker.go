@@ -166,7 +166,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	case s == nil:
 		return nil, errcode.New(errcode.NotConnected, nil)
 	case !s.PeerHas(feature):
-		return nil, errors.New("the master runs Wazuh or an older Testudo, which have no identities; upgrade it, and run the command there")
+		return nil, errors.New("the master runs Wazuh, which has no identities; move it to Testudo, and run the command there")
 	default:
 		report, err := s.Request(ctx, Command.Name, payload)
 		if remote, ok := errors.AsType[*session.RemoteError](err); ok {

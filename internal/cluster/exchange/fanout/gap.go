@@ -69,7 +69,7 @@ func NewGap(node string, err error) Gap {
 func (g Gap) IsUnsupported() bool { return g.Reason == TooOld || g.Reason == Wazuh }
 
 // WithFailure adds a gap for a node that has reported a failure in its answer. It adds none if detail
-// is empty or the node has a gap. An older master reports all its gaps in that way.
+// is empty or the node has a gap. A master of Testudo 0.4 reports all its gaps in that way.
 func WithFailure(gaps []Gap, node, detail string) []Gap {
 	if detail == "" || slices.ContainsFunc(gaps, func(g Gap) bool { return g.Node == node }) {
 		return gaps

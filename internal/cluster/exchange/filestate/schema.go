@@ -74,7 +74,7 @@ func options(path string) sqlitedb.Options {
 }
 
 // openAnyVersion opens a database without migrating it. It also accepts schema version
-// 1, because an earlier release may have written the file or may still be running.
+// 1, because Testudo 0.1 may have written the file or may still be running.
 func openAnyVersion(ctx context.Context, o sqlitedb.Options) (*sqlitedb.DB, error) {
 	db, err := sqlitedb.Open(ctx, o)
 	if errors.Is(err, sqlitedb.ErrSchema) {

@@ -95,7 +95,7 @@ func (f *manifestFile) save(m *manifest.Manifest) (err error) {
 	return err
 }
 
-// fold moves the changes into the first file, which is the only one that older releases read.
+// fold moves the changes into the first file, which is the only one that Testudo 0.2 reads.
 func (f *manifestFile) fold() error {
 	if f.saved == nil || len(f.changes) == 0 {
 		return nil

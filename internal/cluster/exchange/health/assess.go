@@ -106,8 +106,8 @@ type Assessment struct {
 	// Hidden holds the problems that exist but need no attention of their own: another one
 	// explains them, or they have lasted less than SettleTime.
 	Hidden []Problem
-	// Unchecked lists the present nodes that may have further problems, because they run Wazuh or
-	// an older Testudo.
+	// Unchecked lists the present nodes that may have further problems, because they or their master
+	// run Wazuh.
 	Unchecked []string
 	// Abridged lists the nodes that have more problems than their reports can hold.
 	Abridged []string
@@ -233,16 +233,12 @@ func problemOf(r Report, f Finding) Problem {
 	return p
 }
 
-// withName derives the name of a finding from its other fields, because older nodes send no names.
+// withName derives the name of a finding that has none from its kind or its report.
 func withName(r Report, f Finding) Finding {
 	switch {
 	case f.Name != "":
 	case f.Kind != "":
 		return Declared(f.Kind.declaration(), f)
-	case f.Election && strings.Contains(f.Text, memberSilent):
-		return Declared(NodeDown, f)
-	case f.Election && f.Node != "":
-		return Declared(MemberUnwell, f)
 	case r.State == Unknown:
 		return Declared(NoMaster, f)
 	}
@@ -346,7 +342,7 @@ func (a *Assessment) addGaps(reports []Report) {
 // UncheckedNote returns a sentence that names the checks missing for the given nodes.
 func UncheckedNote(nodes []string) string {
 	return "Not everything is known about " + ListNodes(nodes) +
-		": disks, certificates and files of settings aren't checked if the node or its master runs Wazuh or an older release."
+		": disks, certificates and files of settings aren't checked if the node or its master runs Wazuh."
 }
 
 func appendOnce(names []string, name string) []string {

@@ -47,11 +47,6 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 	election.Members[1].Reachable, election.Members[2].Reachable = false, false
 	members := reportsOf(func(w *world) { w.absent = []member.Departure{departure("b")} })
 	members[1].Findings = append(members[1].Findings, DescribeElection(election).Findings()...)
-	older := slices.Clone(members)
-	older[1].Findings = slices.Clone(older[1].Findings)
-	for i := range older[1].Findings {
-		older[1].Findings[i].Name = ""
-	}
 	frozen := raising("w", keepAliveLate)
 	frozen.Silent = true
 	behind := func(since time.Time) []Report {
@@ -76,7 +71,6 @@ func TestAssess_EachFaultOnce(t *testing.T) {
 		"two nodes, two faults":      {[]Report{raising("v", cause), raising("w", cause)}, "cause [v] has problems; cause [w] has problems"},
 		"a frozen worker":            {[]Report{frozen}, "node-down [w] no answer"},
 		"a lost standby and witness": {members, "node-down [b] down; node-down [w] no answer"},
-		"the same from an older one": {older, "node-down [b] down; node-down [w] no answer"},
 		"files on their way":         {behind(time.Now().Add(time.Hour)), ""},
 		"keys on their way":          {leftOutFor(time.Second), ""},
 		"keys left out":              {leftOutFor(SettleTime), "files-left-out [w] has problems"},

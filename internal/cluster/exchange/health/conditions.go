@@ -30,7 +30,7 @@ const (
 	maxConditions = 32
 )
 
-// conditionsRequest is the argument of nodeCommand. An older master sends null.
+// conditionsRequest is the argument of nodeCommand.
 type conditionsRequest struct {
 	// Rank is set in the master's regular rounds; see Duty.Rank. Otherwise an operator asks, and the
 	// worker first repeats its checks.

@@ -158,8 +158,6 @@ func describeMoves(members []replica.Member) (moves []string) {
 	return moves
 }
 
-const memberSilent = "doesn't answer the master."
-
 // memberWarnings returns a finding for each member that doesn't answer the master or has a
 // problem. Only the master has such findings, because other nodes don't track the members'
 // health.
@@ -175,7 +173,7 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 			f := Declared(NodeDown, Finding{
 				Node:  m.Name,
 				Since: optionalTime(m.LastContact),
-				Text:  fmt.Sprintf("%s %s (%s) %s", memberKind(m), m.Name, m.Address, memberSilent),
+				Text:  fmt.Sprintf("%s %s (%s) doesn't answer the master.", memberKind(m), m.Name, m.Address),
 				Remedy: fmt.Sprintf("Start it or repair the network. If it has left for good, run 'testudo ctl forget %s'; "+
 					"with the shared key, first 'testudo ctl masters remove %[1]s'.", m.Name),
 			})

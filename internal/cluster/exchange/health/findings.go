@@ -38,7 +38,7 @@ type Finding struct {
 	Node    string `json:"node,omitempty"`
 	Address string `json:"address,omitempty"`
 
-	// These fields come from a status.Declaration. Most notes lack them, as do older nodes' findings.
+	// These fields come from a status.Declaration. Most notes lack them.
 	Name      string   `json:"name,omitempty"`
 	Title     string   `json:"title,omitempty"`
 	CoveredBy []string `json:"covered_by,omitempty"`

@@ -93,9 +93,7 @@ func (w *Worker) Forget(ctx context.Context, payload []byte) ([]byte, error) {
 		return nil, errcode.New(errcode.NotConnected, nil)
 	}
 	if s.PeerIsTestudo() {
-		if text, err := s.Request(ctx, ForgetCommand.Name, payload); !IsUnknownCommand(err) {
-			return text, err
-		}
+		return s.Request(ctx, ForgetCommand.Name, payload)
 	}
 	return json.Marshal(ForgetResult{Node: name, Outcome: Unsupported})
 }

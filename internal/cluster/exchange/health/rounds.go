@@ -86,7 +86,7 @@ func (m *muteness) finding() Finding {
 
 // Duty says which of its problems a worker must turn into alerts, because no master does.
 type Duty struct {
-	// Own is true if the master runs Wazuh or an older Testudo, and raises no alerts for this worker.
+	// Own is true if the master runs Wazuh, and raises no alerts for this worker.
 	Own bool
 	// Rank is the number of nodes that report the loss of the master before this one.
 	Rank int

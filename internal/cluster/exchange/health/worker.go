@@ -107,15 +107,14 @@ func (w *Worker) fromMaster(ctx context.Context, name string) []Report {
 		return w.fromHealth(ctx, name)
 	}
 	text, err := s.Request(ctx, Command.Name, []byte(name))
-	if err == nil {
-		var reports []Report
-		if reports, err = Parse(text); err == nil {
-			return reports
-		}
-	} else if IsUnknownCommand(err) { // the master runs an older Testudo without this command
-		return w.fromHealth(ctx, name)
+	if err != nil {
+		return []Report{w.reportWithoutMaster(name, err)}
 	}
-	return []Report{w.reportWithoutMaster(name, err)}
+	reports, err := Parse(text)
+	if err != nil {
+		return []Report{w.reportWithoutMaster(name, err)}
+	}
+	return reports
 }
 
 // IsUnknownCommand reports whether err means that the peer doesn't know the command, as is

@@ -181,18 +181,11 @@ func TestMaster_AsksForConditions(t *testing.T) {
 	})
 }
 
-// Wazuh 4.7.5 and older Testudo masters don't know Command, so the worker falls back on
-// get_health.
+// A Wazuh master doesn't know Command, so the worker falls back on get_health.
 func TestWorker_FallsBackOnHealth(t *testing.T) {
-	for _, plain := range []bool{true, false} {
-		t.Run(fmt.Sprint("plain ", plain), func(t *testing.T) { testHealthFallback(t, plain) })
-	}
-}
-
-func testHealthFallback(t *testing.T, plain bool) {
 	synctest.Test(t, func(t *testing.T) {
 		w := worker(link{connected: time.Now()}, true, nil)
-		pairtest.Connect(t, "w1", plain, func(*pairtest.End) {}, pairtest.Of(w.Offer))
+		pairtest.Connect(t, "w1", true, func(*pairtest.End) {}, pairtest.Of(w.Offer))
 		synctest.Wait()
 		if r := ask(t, w, "m"); len(r) != 1 || r[0].State != Well || r[0].ToldBy != "m" {
 			t.Errorf("%+v", r)

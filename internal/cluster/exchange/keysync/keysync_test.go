@@ -278,7 +278,7 @@ func TestAwait_LeavesTheKeyToTheCallerOnlyWithoutTheFeature(t *testing.T) {
 		pairtest.Connect(t, "w", false, pairtest.Of(), pairtest.Of(p.w.Offer))
 		synctest.Wait()
 		if p.w.Await(3, secret) {
-			t.Error("the caller isn't to add the key under an older master")
+			t.Error("the caller isn't to add the key under a Wazuh master")
 		}
 	})
 }

@@ -56,7 +56,7 @@ type State struct {
 	Unknown     string `json:"unknown,omitempty"`     // why the node gave no state
 
 	Run          string   `json:"run,omitempty"`      // changes with each start
-	Readings     int      `json:"readings,omitempty"` // 1 at the start, and 1 more after each SIGHUP; 0 from an earlier version
+	Readings     int      `json:"readings,omitempty"` // 1 at the start, and 1 more after each SIGHUP; 0 from Testudo before 0.4
 	Ready        bool     `json:"ready,omitempty"`
 	Restarting   bool     `json:"restarting,omitempty"`
 	NeedsRestart []string `json:"needs_restart,omitempty"` // names of settings

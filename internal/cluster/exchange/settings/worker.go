@@ -222,7 +222,7 @@ func (w *Worker) follow(ctx context.Context, s *session.Session) (done bool) {
 // known, which may be nil.
 func (w *Worker) fetch(ctx context.Context, s *session.Session, r report, known *edition) (*edition, error) {
 	if !s.PeerHas(feature) {
-		return nil, errors.New("the master is a Wazuh node or an older release, which shares no settings")
+		return nil, errors.New("the master is a Wazuh node, which shares no settings")
 	}
 	text, _ := json.Marshal(r) // strings can always be encoded
 	var o offer

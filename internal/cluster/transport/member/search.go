@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/wazuhversion"
 )
 
-// search is a worker's state while it guesses the master's version. Wazuh and earlier
-// Testudo masters accept only workers of their own version
+// search is a worker's state while it guesses the master's version. A master of
+// Wazuh or Testudo 0.1 accepts only workers of their own version
 // (docs/reference/wazuh.md#the-version-that-a-node-presents). The zero value means that no
 // search is running.
 type search struct {

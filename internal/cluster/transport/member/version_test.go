@@ -178,7 +178,7 @@ func TestMaster_IgnoresItsFollowers(t *testing.T) {
 	})
 }
 
-// usedWorld starts a master in a home that an earlier Testudo has already used. It sets a
+// usedWorld starts a master in a home that Testudo 0.1 has already used. It sets a
 // long CheckEvery, so that few timers fire.
 func usedWorld(t *testing.T) (*world, *wazuhversion.Chooser) {
 	dir := t.TempDir()
