@@ -106,7 +106,7 @@ func (w *Worker) failHandshake(err error, took time.Duration) {
 	case alert == alertNoCertificate:
 		text, remedy = "the master has no certificate authority, so it can't verify this node's identity", checkNode+"; if the master was set up anew, "+identity.ComeBack
 	case alert == alertNoProtocol:
-		text, remedy = outdatedMasterText+", which doesn't know identities", outdatedMasterRemedy+", or "+checkNode
+		text, remedy = outdatedMasterText, outdatedMasterRemedy+", or "+checkNode
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		text, remedy = "the master doesn't answer TLS: it is overloaded, or it is a Wazuh node, which doesn't know identities", checkNode
 	case isClosed(err) && took >= heldTime:

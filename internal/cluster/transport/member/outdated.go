@@ -14,11 +14,13 @@ import (
 // worker's hellos for outdatedTime (docs/internals/extensions.md#releases).
 const outdatedTime = 30 * time.Second
 
+// The texts include upgradeFirst, because "testudo status" shows no remedies.
 const (
-	outdatedWorkerText   = "the worker ran " + buildinfo.Outdated + " at its last connection"
-	outdatedWorkerRemedy = "upgrade it to " + buildinfo.PreviousRelease + " first, and it connects within a minute"
-	outdatedMasterText   = "the master runs " + buildinfo.Outdated
-	outdatedMasterRemedy = "upgrade it to " + buildinfo.PreviousRelease + " first"
+	upgradeFirst         = "upgrade it to " + buildinfo.PreviousRelease + " first"
+	outdatedWorkerText   = "it ran " + buildinfo.Outdated + " at its last connection, so " + upgradeFirst
+	outdatedWorkerRemedy = "follow docs/upgrading.md, and the worker connects within a minute"
+	outdatedMasterText   = "the master runs " + buildinfo.Outdated + ", so " + upgradeFirst
+	outdatedMasterRemedy = "follow docs/upgrading.md"
 )
 
 var errOutdatedWorker = errcode.From(plainRefusal(errors.New(outdatedWorkerText + "; " + outdatedWorkerRemedy)))
@@ -27,7 +29,7 @@ var errOutdatedWorker = errcode.From(plainRefusal(errors.New(outdatedWorkerText 
 func (m *Master) refuseOutdated(w *member) {
 	m.cfg.Metrics.Inc(refusedTotal, "hello")
 	m.history.refuse(w.hello, w.address, errOutdatedWorker)
-	w.session.Log().Error("Refused the worker, because it runs "+buildinfo.Outdated+".", "hint", outdatedWorkerRemedy)
+	w.session.Log().Error("Refused the worker, because it runs "+buildinfo.Outdated+"; "+upgradeFirst+".", "hint", outdatedWorkerRemedy)
 }
 
 // wasOutdated reports whether the named worker has shown an outdated release within outdatedTime.

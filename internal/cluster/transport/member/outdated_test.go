@@ -24,9 +24,12 @@ func TestMaster_RefusesAnOutdatedWorker(t *testing.T) {
 		old.Send(2, "testudo", introduction03)
 		old.WantClosed()
 		synctest.Wait()
-		w.lines.Want(t, "Refused the worker, because it runs a Testudo release before 0.4.", "upgrade it to 0.4 first")
+		w.lines.Want(t, "Refused the worker, because it runs a Testudo release before 0.4; upgrade it to 0.4 first.")
+		if strings.Contains(w.lines.String(), "Unhandled") {
+			t.Errorf("the log has a second error:\n%s", w.lines)
+		}
 		r, _ := w.Refused("w1")
-		if _, remedy, _ := SplitRefusal(r.Fault); w.names() != "" || !strings.HasPrefix(remedy, "Upgrade it to 0.4 first") {
+		if cause, _, _ := SplitRefusal(r.Fault); w.names() != "" || !strings.HasSuffix(cause, "upgrade it to 0.4 first") {
 			t.Errorf("members %q, refusal %+v", w.names(), r)
 		}
 
@@ -61,7 +64,7 @@ func TestWorker_RefusesAnOutdatedMaster(t *testing.T) {
 		}
 
 		answer(introduction03).WantClosed()
-		wantProblem(t, worker, "the master runs a Testudo release before 0.4", "it to 0.4 first")
+		wantProblem(t, worker, "the master runs a Testudo release before 0.4, so upgrade it to 0.4 first", "docs/upgrading.md")
 		if strings.Contains(worker.lines.String(), "Successfully connected") {
 			t.Errorf("the worker calls itself connected:\n%s", worker.lines)
 		}

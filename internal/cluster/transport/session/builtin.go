@@ -146,7 +146,11 @@ func (s *Session) setPeer(payload []byte, weAsked bool) error {
 
 func handleIntroduce(_ context.Context, s *Session, payload []byte) (Reply, error) {
 	if s.peer.Load() == nil { // ignore a second introduction
-		if err := s.setPeer(payload, false); err != nil {
+		err := s.setPeer(payload, false)
+		if errors.Is(err, ErrOutdatedPeer) {
+			return OK(""), nil // never sent; the owner of the session logs why it has ended
+		}
+		if err != nil {
 			return Reply{}, err
 		}
 	}
