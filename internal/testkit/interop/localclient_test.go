@@ -56,7 +56,7 @@ func (n *node) askByOurs(command, payload string) string {
 	n.cluster.t.Helper()
 	answer, err := localsock.Ask(n.cluster.t.Context(), filepath.Join(n.home, localSocket), localsock.ClientOptions{}, command, []byte(payload))
 	if remote, ok := errors.AsType[*session.RemoteError](err); ok {
-		return string(remote.Fault.JSON())
+		return string(remote.Numbered.JSON())
 	}
 	if err != nil {
 		n.cluster.t.Errorf("%s, asked %s: %v", n, command, err)

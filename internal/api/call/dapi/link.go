@@ -162,7 +162,7 @@ func (l *link) askError(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.As(err, &remote):
-		return remote.Fault
+		return remote.Numbered
 	case errors.Is(err, session.ErrClosed):
 		return errGone
 	}

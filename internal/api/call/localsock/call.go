@@ -176,7 +176,7 @@ func (w *clientCall) finish(result []byte, err *errcode.Error) {
 	}
 	w.done, w.result = true, result
 	if err != nil {
-		w.err = &session.RemoteError{Command: w.command, Fault: err}
+		w.err = &session.RemoteError{Command: w.command, Numbered: err}
 	}
 }
 

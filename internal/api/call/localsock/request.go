@@ -79,7 +79,7 @@ func (l *link) await(ctx context.Context, requests ...pending) (payload []byte, 
 				return nil, fmt.Errorf("%s: %w", p.command, net.ErrClosed)
 			}
 			if f.Command == nameErr {
-				return nil, &session.RemoteError{Command: p.command, Fault: errcode.Parse(f.Payload)}
+				return nil, &session.RemoteError{Command: p.command, Numbered: errcode.Parse(f.Payload)}
 			}
 			payload = f.Payload
 		case <-timeout.C:

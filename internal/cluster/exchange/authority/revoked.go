@@ -16,6 +16,6 @@ func IsRevocation(err error, name string) bool {
 	if !ok {
 		return false
 	}
-	cause, _, _ := member.SplitRefusal(remote.Fault)
+	cause, _, _ := member.SplitRefusal(remote.Numbered)
 	return cause == revokedCause(name)
 }

@@ -170,7 +170,7 @@ func (w *Worker) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 	default:
 		report, err := s.Request(ctx, Command.Name, payload)
 		if remote, ok := errors.AsType[*session.RemoteError](err); ok {
-			err = errors.New(logging.Quote(fmt.Sprint(remote.Fault.Extra)))
+			err = errors.New(logging.Quote(fmt.Sprint(remote.Numbered.Extra)))
 		}
 		return report, err
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestRefusal(t *testing.T) {
-	full := &session.RemoteError{Command: "file_upd", Fault: errcode.New(errcode.Unspecified, "no space left on device")}
+	full := &session.RemoteError{Command: "file_upd", Numbered: errcode.New(errcode.Unspecified, "no space left on device")}
 	other := errors.New("connection reset")
 	cancelled := &session.CancelledError{Remote: full}
 	for _, c := range []struct{ err, want error }{

@@ -74,8 +74,8 @@ func fromHealth(n *nodeinfo.NodeHealth, master string, now time.Time) Report {
 	return r.sorted()
 }
 
-// asFault returns the *errcode.Error in err's chain, or nil.
-func asFault(err error) *errcode.Error {
+// asNumbered returns the *errcode.Error in err's chain, or nil.
+func asNumbered(err error) *errcode.Error {
 	if f, ok := errors.AsType[*errcode.Error](err); ok {
 		return f
 	}

@@ -68,7 +68,7 @@ func (w *world) master() *Master {
 }
 
 func refused(name string, code errcode.Code) member.Refusal {
-	return member.Refusal{Name: name, Address: "192.0.2.9", Cluster: "c", Version: "4.7.4", Since: began, Last: began, Times: 3, Fault: errcode.New(code, nil)}
+	return member.Refusal{Name: name, Address: "192.0.2.9", Cluster: "c", Version: "4.7.4", Since: began, Last: began, Times: 3, Numbered: errcode.New(code, nil)}
 }
 
 func departure(name string) member.Departure {
@@ -156,7 +156,7 @@ var reportTests = []struct {
 	{"gone with another key since", "w2", func(w *world) {
 		w.absent = []member.Departure{departure("w2")}
 		w.undecryptable = []member.Stranger{
-			{Address: "192.0.2.3", Since: began, Last: began, Times: 9, Reason: "Error 3025", Fault: errcode.New(errcode.Decrypt, nil)}, {Address: "192.0.2.77"},
+			{Address: "192.0.2.3", Since: began, Last: began, Times: 9, Reason: "Error 3025", Numbered: errcode.New(errcode.Decrypt, nil)}, {Address: "192.0.2.77"},
 		}
 	}, Gone, "", []finding{{Warning, "A peer at 192.0.2.3 connects without a valid hello (9 times", errcode.Decrypt, "", "<key>"}}},
 	{"gone and refused since", "w2", func(w *world) {

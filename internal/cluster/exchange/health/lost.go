@@ -161,10 +161,10 @@ func refusedPeer(r member.Refusal) Finding {
 
 // refusalText says why the master has refused a node, without the remedy.
 func refusalText(r member.Refusal) string {
-	if cause, _, ok := member.SplitRefusal(r.Fault); ok {
+	if cause, _, ok := member.SplitRefusal(r.Numbered); ok {
 		return cause
 	}
-	return logging.Quote(r.Fault.Error())
+	return logging.Quote(r.Numbered.Error())
 }
 
 // formatTime formats t in UTC for use in a sentence.

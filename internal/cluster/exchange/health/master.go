@@ -197,7 +197,7 @@ func (m *Master) reportSelf(registry Registry) Report {
 func (m *Master) reportDeparted(registry Registry, d member.Departure) Report {
 	r := Report{Node: d.Name, ToldBy: m.name, State: Gone, Since: optionalTime(d.Ended)}
 	r.Summary = fmt.Sprintf("%s is no longer connected.", d.Name)
-	code, advice := codeAndAdvice(d.Fault)
+	code, advice := codeAndAdvice(d.Numbered)
 	f := Declared(NodeDown.As(Critical), Finding{
 		Since:  optionalTime(d.Ended),
 		Code:   code,
@@ -267,7 +267,7 @@ func (m *Master) addStrangers(r *Report, registry Registry, address string) {
 		if n > maxStrangers {
 			return
 		}
-		code, advice := codeAndAdvice(s.Fault)
+		code, advice := codeAndAdvice(s.Numbered)
 		r.add(Finding{
 			Severity: Warning, Since: optionalTime(s.Since), Code: code, Remedy: advice,
 			Text: fmt.Sprintf("A peer at %s connects without a valid hello (%s, last at %s): %s. It may be this node.",
@@ -389,7 +389,7 @@ func (m *Master) addFiles(r *Report, worker member.Member, t *filesync.Status) {
 		r.add(f)
 	}
 	if p := t.Problem; p.Exists() {
-		code, advice := codeAndAdvice(asFault(p.Err))
+		code, advice := codeAndAdvice(asNumbered(p.Err))
 		r.add(Declared(filesFailing, Finding{
 			Since:  optionalTime(p.Last),
 			Code:   code,

@@ -98,10 +98,10 @@ func listPeers(peers []member.Peer) string {
 
 // refusalAdvice returns the error number of a refusal, and what to do about it.
 func refusalAdvice(r member.Refusal) (errcode.Code, string) {
-	if _, remedy, ok := member.SplitRefusal(r.Fault); ok {
+	if _, remedy, ok := member.SplitRefusal(r.Numbered); ok {
 		return 0, remedy
 	}
-	code, advice := codeAndAdvice(r.Fault)
+	code, advice := codeAndAdvice(r.Numbered)
 	if code == errcode.WrongVersion {
 		advice = "This master accepts " + wazuhversion.SupportedRange + ". Install one of them on that node; if it runs Testudo, set version in its etc/testudo.yaml to auto."
 	}

@@ -219,7 +219,7 @@ func (w *Worker) addLink(r *Report) {
 		}))
 		return
 	}
-	code, advice := codeAndAdvice(asFault(t.Err))
+	code, advice := codeAndAdvice(asNumbered(t.Err))
 	f := Declared(NoMaster, Finding{
 		Since:  optionalTime(t.Since),
 		Code:   code,

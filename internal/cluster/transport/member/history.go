@@ -32,7 +32,7 @@ type Departure struct {
 	Name, Version, Address string
 	Connected, Ended       time.Time
 	Reason                 string         // short text for operators
-	Fault                  *errcode.Error // nil if the cause has no error number
+	Numbered               *errcode.Error // nil if the cause has no error number
 	Parting                Parting
 	BeforeStart            bool // the worker left before this master started; Ended is zero, or its last contact, Reason is empty
 }
@@ -44,7 +44,7 @@ type Refusal struct {
 	Version       string // version that the peer sent
 	Since, Last   time.Time
 	Times         int
-	Fault         *errcode.Error
+	Numbered      *errcode.Error
 }
 
 // Stranger is a peer, known only by its address, whose connections ended without a
@@ -54,7 +54,7 @@ type Stranger struct {
 	Since, Last time.Time
 	Times       int
 	Reason      string
-	Fault       *errcode.Error // nil if the cause has no error number
+	Numbered    *errcode.Error // nil if the cause has no error number
 	WrongClock  bool           // the hello's timestamp is off by more than session.Limits.TokenAge
 	NoKey       bool           // the master has no shared key
 }
@@ -181,7 +181,7 @@ func (m *history) left(w *member, err error, silence time.Duration) {
 		Address:   w.address,
 		Connected: w.connected,
 		Ended:     time.Now(),
-		Fault:     numbered(err),
+		Numbered:  numbered(err),
 		Parting:   w.farewell.parting(),
 	}
 	switch {
@@ -238,7 +238,7 @@ func (m *history) refuse(h session.Hello, address string, err error) {
 		evictOldest(m.refused, name, func(r Refusal) time.Time { return r.Last })
 		r = Refusal{Name: name, Since: time.Now()}
 	}
-	r.Address, r.Cluster, r.Version, r.Last, r.Fault = address, shortened(h.Cluster), shortened(h.Version), time.Now(), errcode.From(err)
+	r.Address, r.Cluster, r.Version, r.Last, r.Numbered = address, shortened(h.Cluster), shortened(h.Version), time.Now(), errcode.From(err)
 	r.Times++
 	m.refused[name] = r
 }
@@ -258,7 +258,7 @@ func (m *history) stranger(address string, err error, noKey bool) {
 		evictOldest(table, address, func(s Stranger) time.Time { return s.Last })
 		s = Stranger{Address: address, Since: time.Now()}
 	}
-	s.Last, s.Reason, s.Fault = time.Now(), connectionText(err), numbered(err)
+	s.Last, s.Reason, s.Numbered = time.Now(), connectionText(err), numbered(err)
 	s.Times++
 	s.WrongClock, s.NoKey = reason == wire.ReasonTokenAge, noKey
 	table[address] = s

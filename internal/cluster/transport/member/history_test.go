@@ -27,7 +27,7 @@ func TestMaster_RemembersWhoLeft(t *testing.T) {
 		g.Close()
 		synctest.Wait()
 		d, known := w.Departed("w1")
-		if !known || d.Address != "10.0.0.2" || !d.Connected.Equal(began) || !d.Ended.Equal(time.Now()) || d.Fault != nil || !strings.Contains(d.Reason, "the worker closed the connection") {
+		if !known || d.Address != "10.0.0.2" || !d.Connected.Equal(began) || !d.Ended.Equal(time.Now()) || d.Numbered != nil || !strings.Contains(d.Reason, "the worker closed the connection") {
 			t.Errorf("%+v, %v", d, known)
 		}
 		w.join("w2")
@@ -62,7 +62,7 @@ func TestMaster_RemembersWhomItRefused(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		r, known := w.Refused("w1")
-		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.3.11" || r.Cluster != "wazuh" || r.Fault.Code != errcode.WrongVersion ||
+		if !known || r.Times != 3 || r.Address != "10.0.0.3" || r.Version != "4.3.11" || r.Cluster != "wazuh" || r.Numbered.Code != errcode.WrongVersion ||
 			!r.Since.Equal(first) || !r.Last.Equal(first.Add(2*time.Second)) {
 			t.Errorf("%+v, %v", r, known)
 		}
@@ -89,7 +89,7 @@ func TestMaster_RemembersStrangers(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		list := w.Undecryptable()
-		if len(list) != 2 || list[0].Address != "10.0.0.4" || list[0].Times != 2 || list[0].Fault == nil || list[0].Fault.Code != errcode.Decrypt {
+		if len(list) != 2 || list[0].Address != "10.0.0.4" || list[0].Times != 2 || list[0].Numbered == nil || list[0].Numbered.Code != errcode.Decrypt {
 			t.Errorf("%+v", list)
 		}
 	})

@@ -35,7 +35,7 @@ func (m *Master) refuseOutdated(w *member) {
 // wasOutdated reports whether the named worker has shown an outdated release within outdatedTime.
 func (m *Master) wasOutdated(name string) bool {
 	r, ok := m.Refused(name)
-	return ok && r.Fault == errOutdatedWorker && time.Since(r.Since) < outdatedTime
+	return ok && r.Numbered == errOutdatedWorker && time.Since(r.Since) < outdatedTime
 }
 
 // refuseOutdatedMaster logs and records that the worker has left its master because of its release.

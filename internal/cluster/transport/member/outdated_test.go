@@ -29,7 +29,7 @@ func TestMaster_RefusesAnOutdatedWorker(t *testing.T) {
 			t.Errorf("the log has a second error:\n%s", w.lines)
 		}
 		r, _ := w.Refused("w1")
-		if cause, _, _ := SplitRefusal(r.Fault); w.names() != "" || !strings.HasSuffix(cause, "upgrade it to 0.4 first") {
+		if cause, _, _ := SplitRefusal(r.Numbered); w.names() != "" || !strings.HasSuffix(cause, "upgrade it to 0.4 first") {
 			t.Errorf("members %q, refusal %+v", w.names(), r)
 		}
 

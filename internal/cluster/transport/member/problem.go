@@ -59,15 +59,15 @@ func (w *Worker) recordSessionEnd(err error, try *attempt) {
 	switch {
 	case try.isRefused(errcode.WrongVersion) && errors.As(try.refused, &remote):
 		fact, remedy := w.versionAdvice(try)
-		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, sentence(remedy), remote.Fault)
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+fact, sentence(remedy), remote.Numbered)
 	case try.isRefused(errcode.InvalidNodeName) && errors.As(try.refused, &remote):
-		w.fail("the master refuses this worker: "+remote.Error()+"; "+wazuhversion.DottedName, sentence(wazuhversion.RenameRemedy(try.hello.Name)), remote.Fault)
+		w.fail("the master refuses this worker: "+remote.Error()+"; "+wazuhversion.DottedName, sentence(wazuhversion.RenameRemedy(try.hello.Name)), remote.Numbered)
 	case errors.As(try.refused, &remote):
-		if cause, remedy, ok := SplitRefusal(remote.Fault); ok {
+		if cause, remedy, ok := SplitRefusal(remote.Numbered); ok {
 			w.fail("the master refuses this worker: "+cause, remedy, nil)
 			return
 		}
-		w.fail("the master refuses this worker: "+remote.Error(), remote.Fault.Code.Advice(), remote.Fault)
+		w.fail("the master refuses this worker: "+remote.Error(), remote.Numbered.Code.Advice(), remote.Numbered)
 	case try.refused != nil:
 		w.fail("it accepts connections but does not answer", "Check that a cluster master listens there, and that it isn't overloaded.", errcode.From(try.refused))
 	case try.held:

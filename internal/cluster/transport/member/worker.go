@@ -156,7 +156,7 @@ type attempt struct {
 // isRefused reports whether the master answered the hello with this error.
 func (a *attempt) isRefused(code errcode.Code) bool {
 	remote, ok := errors.AsType[*session.RemoteError](a.refused)
-	return ok && remote.Fault.Code == code
+	return ok && remote.Numbered.Code == code
 }
 
 // heldTime distinguishes two reasons for an unanswered hello. A connection closed sooner
@@ -312,8 +312,8 @@ func (w *Worker) explain(err error, try *attempt) {
 	switch {
 	case try.hopeful: // chooseNext has already logged the refusal
 	case errors.As(try.refused, &remote):
-		text, hint := logging.Quote(remote.Error()), w.hint(remote.Fault, try)
-		if cause, remedy, ok := SplitRefusal(remote.Fault); ok {
+		text, hint := logging.Quote(remote.Error()), w.hint(remote.Numbered, try)
+		if cause, remedy, ok := SplitRefusal(remote.Numbered); ok {
 			text, hint = cause, []slog.Attr{slog.String("hint", remedy)}
 		}
 		w.trouble.Fail(log, slog.LevelError, "Could not connect to master: "+text+".", hint...)

@@ -165,7 +165,7 @@ func handleCancel(_ context.Context, s *Session, payload []byte) (Reply, error) 
 	if !ok || !json.Valid(text) {
 		return Reply{}, errors.New("task and error JSON expected")
 	}
-	remote := &RemoteError{Command: "cancel_task", Fault: errcode.Parse(text)}
+	remote := &RemoteError{Command: "cancel_task", Numbered: errcode.Parse(text)}
 	line := "The task was requested to be canceled but no task_id was received: "
 	if s.transfers.cancel(string(task), remote) {
 		line = "The task was canceled due to the following error on the remote node: "

@@ -238,7 +238,7 @@ func (t *deliveries) arrive(s *Session, kind string, payload []byte) (Reply, err
 // deliveries of this kind fail, whichever task is named.
 func (t *deliveries) fail(s *Session, kind string, payload []byte) (Reply, error) {
 	_, text, ok := bytes.Cut(payload, []byte{' '})
-	remote := &RemoteError{Command: kind, Fault: errcode.Parse(text)}
+	remote := &RemoteError{Command: kind, Numbered: errcode.Parse(text)}
 	t.mu.Lock()
 	waiting := t.waitingLocked(kind)
 	for _, d := range waiting {

@@ -14,14 +14,14 @@ import (
 
 // RemoteError is the peer's "err" reply to a request.
 type RemoteError struct {
-	Command string // the command that was refused
-	Fault   *errcode.Error
+	Command  string // the command that was refused
+	Numbered *errcode.Error
 }
 
-func (e *RemoteError) Error() string { return e.Fault.Error() }
+func (e *RemoteError) Error() string { return e.Numbered.Error() }
 
 // Unwrap returns the peer's error, with its Wazuh error code.
-func (e *RemoteError) Unwrap() error { return e.Fault }
+func (e *RemoteError) Unwrap() error { return e.Numbered }
 
 // Request sends a request and returns the payload of its reply. It returns a
 // *RemoteError for an "err" reply, errcode.RequestTimeout if no reply arrives in time,

@@ -56,7 +56,7 @@ func TestRequest_ErrorReplies(t *testing.T) {
 		got := ask(fx, "x", "")
 		fx.p.Reply("x", "err", c.payload)
 		var remote *RemoteError
-		if o := <-got; !errors.As(o.err, &remote) || remote.Fault.Code != c.want || !strings.Contains(remote.Error(), c.text) {
+		if o := <-got; !errors.As(o.err, &remote) || remote.Numbered.Code != c.want || !strings.Contains(remote.Error(), c.text) {
 			t.Errorf("err %.80q: %v, want code %d with %q", c.payload, o.err, c.want, c.text)
 		}
 	}
