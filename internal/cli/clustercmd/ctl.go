@@ -29,7 +29,7 @@ type Ctl struct {
 	Health  ctlHealthCmd    `cmd:"" hidden:"" help:"Show the health of the nodes."`
 	Why     statuscmd.Why   `cmd:"" hidden:"" help:"Explain why a node is behind or disconnected, and what to do. The exit code is 3 if it isn't healthy."`
 	Watch   statuscmd.Watch `cmd:"" hidden:"" help:"Show the cluster's state and refresh it until Ctrl-C."`
-	Restart Rollout         `cmd:"" hidden:"" help:"Restart the nodes that need it, one at a time, master last."`
+	Restart RollingRestart  `cmd:"" hidden:"" help:"Restart the nodes that need it, one at a time, master last."`
 	Forget  ctlForgetCmd    `cmd:"" help:"Revoke a node, or forget a worker that has left for good."`
 
 	Drain     ctlDrainCmd     `cmd:"" help:"Send a node's agents to other nodes, and keep them away."`

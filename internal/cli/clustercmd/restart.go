@@ -11,8 +11,8 @@ import (
 	"testudo/internal/platform/terminal"
 )
 
-// Rollout implements "testudo ctl restart", which restarts nodes one at a time.
-type Rollout struct {
+// RollingRestart implements "testudo ctl restart", which restarts nodes one at a time.
+type RollingRestart struct {
 	command.ClusterFlags
 	All     bool          `help:"Restart all nodes, also those that don't need it."`
 	Timeout time.Duration `default:"2m" placeholder:"TIME" help:"How long to wait for each node. Default: 2m."`
@@ -20,7 +20,7 @@ type Rollout struct {
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
-func (*Rollout) Help() string {
+func (*RollingRestart) Help() string {
 	return "Agents stay connected, unless a load balancer moves them. " +
 		"The command waits until each node is back and ready, and at the end until the agents have returned. " +
 		"An elected master hands over first, and no restart costs the majority. " +
@@ -29,7 +29,7 @@ func (*Rollout) Help() string {
 }
 
 // Validate rejects conflicting arguments.
-func (c *Rollout) Validate() error {
+func (c *RollingRestart) Validate() error {
 	if c.All && len(c.Names) > 0 {
 		return errors.New("give either --all or names of nodes")
 	}
@@ -37,12 +37,12 @@ func (c *Rollout) Validate() error {
 }
 
 // Run restarts the nodes and prints its progress.
-func (c *Rollout) Run(e *command.Env) error {
+func (c *RollingRestart) Run(e *command.Env) error {
 	client, dir, err := c.Connect(e)
 	if err != nil {
 		return err
 	}
-	r := &ctl.Rollout{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: c.Progress(e)}
+	r := &ctl.RollingRestart{Client: client, Names: c.Names, All: c.All, Timeout: c.Timeout, Progress: c.Progress(e)}
 	warnIfAllListed(e, client, c.Names)
 	err = r.Run(e.Ctx)
 	switch {

@@ -11,7 +11,7 @@ import (
 
 // Restart implements "testudo restart".
 type Restart struct {
-	clustercmd.Rollout
+	clustercmd.RollingRestart
 	Needed bool `help:"Restart the nodes whose changed settings need it."`
 }
 
@@ -19,7 +19,7 @@ type Restart struct {
 func (c *Restart) Help() string {
 	return "Without arguments, it checks the settings of this home's node, restarts it and waits until it is ready. " +
 		"The process stays, unless its program was upgraded. " +
-		"With names, --all or --needed, it restarts nodes of the cluster one at a time, the master last. " + c.Rollout.Help()
+		"With names, --all or --needed, it restarts nodes of the cluster one at a time, the master last. " + c.RollingRestart.Help()
 }
 
 // Validate rejects conflicting arguments.
@@ -27,17 +27,17 @@ func (c *Restart) Validate() error {
 	if c.Needed && (c.All || len(c.Names) > 0) {
 		return errors.New("give either --needed, --all or names of nodes")
 	}
-	return c.Rollout.Validate()
+	return c.RollingRestart.Validate()
 }
 
 // Run restarts this node, or nodes of the cluster.
 func (c *Restart) Run(e *command.Env) error {
-	isRollout := c.Needed || c.All || len(c.Names) > 0
-	if err := c.RefuseIf(!isRollout, "with --url, name the nodes to restart, or give --needed or --all"); err != nil {
+	isRolling := c.Needed || c.All || len(c.Names) > 0
+	if err := c.RefuseIf(!isRolling, "with --url, name the nodes to restart, or give --needed or --all"); err != nil {
 		return err
 	}
-	if isRollout {
-		return c.Rollout.Run(e)
+	if isRolling {
+		return c.RollingRestart.Run(e)
 	}
 	dir, err := c.LocateRunning(e.Ctx)
 	if err != nil {

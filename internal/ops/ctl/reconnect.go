@@ -25,7 +25,7 @@ func (c *Client) Interrupt(ctx context.Context, timeout time.Duration, progress 
 	if err := step(); err != nil || len(before.Nodes) < 2 {
 		return err
 	}
-	r := Rollout{Client: c, Timeout: min(timeout, ReconnectTime)}
+	r := RollingRestart{Client: c, Timeout: min(timeout, ReconnectTime)}
 	if err := r.awaitNodes(ctx, before); err != nil {
 		progress(fmt.Sprintf("Stopped waiting for the other nodes: %s; see 'testudo status'.", err))
 	}
@@ -33,7 +33,7 @@ func (c *Client) Interrupt(ctx context.Context, timeout time.Duration, progress 
 }
 
 // awaitNodes waits until the nodes of an earlier report are connected again, and ready if they were.
-func (r *Rollout) awaitNodes(ctx context.Context, before noderestart.Report) error {
+func (r *RollingRestart) awaitNodes(ctx context.Context, before noderestart.Report) error {
 	return r.poll(ctx, noderestart.Request{}, func(now noderestart.Report) string {
 		var obstacles []string
 		for _, was := range before.Nodes {

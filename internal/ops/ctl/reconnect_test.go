@@ -45,7 +45,7 @@ func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
 	frozen := noderestart.State{Node: "f", Unknown: "timeout"}
 	restarts := map[string]func(*testing.T, *Client) error{
 		"rollout": func(t *testing.T, c *Client) error {
-			r := Rollout{Client: c, Names: []string{"m"}, Timeout: time.Minute, Progress: func(string) {}}
+			r := RollingRestart{Client: c, Names: []string{"m"}, Timeout: time.Minute, Progress: func(string) {}}
 			return r.Run(t.Context())
 		},
 		"interrupt": func(t *testing.T, c *Client) error {
@@ -74,9 +74,9 @@ func TestRestartOfMaster_WaitsForItsWorkers(t *testing.T) {
 	}
 }
 
-func TestRollout_NamesAWorkerThatStaysAway(t *testing.T) {
+func TestRollingRestart_NamesAWorkerThatStaysAway(t *testing.T) {
 	m := &restartingMaster{workers: []noderestart.State{{Node: "w", Run: "first", Ready: true}}, later: [][]noderestart.State{nil}}
-	r := Rollout{Client: m.serve(t), Names: []string{"m"}, Timeout: time.Nanosecond, Progress: func(string) {}}
+	r := RollingRestart{Client: m.serve(t), Names: []string{"m"}, Timeout: time.Nanosecond, Progress: func(string) {}}
 	err := r.Run(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "w isn't connected") {
 		t.Errorf("error %v, want one that names w", err)

@@ -21,8 +21,8 @@ func (c *Client) Restart(ctx context.Context, request noderestart.Request) (repo
 	return report, err
 }
 
-// Rollout restarts nodes one at a time.
-type Rollout struct {
+// RollingRestart restarts nodes one at a time.
+type RollingRestart struct {
 	Client   *Client
 	Names    []string // the nodes to restart; if empty, the nodes that need a restart
 	All      bool
@@ -36,7 +36,7 @@ type Rollout struct {
 
 // Run restarts the nodes, the master last. It stops at the first node that doesn't come back
 // with its new settings.
-func (r *Rollout) Run(ctx context.Context) error {
+func (r *RollingRestart) Run(ctx context.Context) error {
 	report, err := r.Client.Restart(ctx, noderestart.Request{Settle: true})
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func (r *Rollout) Run(ctx context.Context) error {
 }
 
 // restartEach restarts the named nodes in order, and stops at the first failure.
-func (r *Rollout) restartEach(ctx context.Context, report noderestart.Report, names []string) error {
+func (r *RollingRestart) restartEach(ctx context.Context, report noderestart.Report, names []string) error {
 	for i, name := range names {
 		began := time.Now()
 		r.Progress(fmt.Sprintf("Restarting %s (%d of %d).", name, i+1, len(names)))
@@ -111,7 +111,7 @@ func arriving(report noderestart.Report) string {
 }
 
 // choose returns the nodes to restart, in order.
-func (r *Rollout) choose(report noderestart.Report) (names []string, _ error) {
+func (r *RollingRestart) choose(report noderestart.Report) (names []string, _ error) {
 	for _, name := range r.Names {
 		if slices.Contains(report.Witnesses, name) {
 			return nil, fmt.Errorf("%s is a witness, so nothing was restarted; run 'testudo restart' on its machine", name)
@@ -144,7 +144,7 @@ func (r *Rollout) choose(report noderestart.Report) (names []string, _ error) {
 }
 
 // restart restarts the node that had the state before, and waits until it is ready.
-func (r *Rollout) restart(ctx context.Context, before noderestart.State) error {
+func (r *RollingRestart) restart(ctx context.Context, before noderestart.State) error {
 	name := before.Node
 	lastWait := ""
 	err := r.poll(ctx, noderestart.Request{Restart: name, Run: before.Run}, func(report noderestart.Report) string {
@@ -182,7 +182,7 @@ func (r *Rollout) restart(ctx context.Context, before noderestart.State) error {
 
 // poll repeats a request until obstacleIn returns "". It keeps trying while the node that it asks restarts
 // or the master changes. After Timeout, it returns the last obstacle.
-func (r *Rollout) poll(ctx context.Context, request noderestart.Request, obstacleIn func(noderestart.Report) string) error {
+func (r *RollingRestart) poll(ctx context.Context, request noderestart.Request, obstacleIn func(noderestart.Report) string) error {
 	for deadline := time.Now().Add(r.Timeout); ; {
 		report, err := r.Client.Restart(ctx, request)
 		if err == nil {

@@ -14,7 +14,7 @@ import (
 	"testudo/internal/cluster/transport/operator"
 )
 
-func TestRollout_WaitsForASlowFollower(t *testing.T) {
+func TestRollingRestart_WaitsForASlowFollower(t *testing.T) {
 	for _, arrives := range []bool{true, false} {
 		var mu sync.Mutex
 		slow := noderestart.State{Node: "w", Run: "first", Ready: true, Behind: "they haven't arrived yet", Arriving: true}
@@ -29,7 +29,7 @@ func TestRollout_WaitsForASlowFollower(t *testing.T) {
 			}
 			return answer, err
 		}}})
-		r := Rollout{Client: New(home), Timeout: time.Nanosecond, Progress: func(string) {}}
+		r := RollingRestart{Client: New(home), Timeout: time.Nanosecond, Progress: func(string) {}}
 		err := r.Run(t.Context())
 		if arrives && (err != nil || !slices.Equal(r.Restarted, []string{"w"})) || !arrives && (err == nil || !strings.Contains(err.Error(), "w hasn't applied")) {
 			t.Errorf("the settings arrive: %t; restarted %q, error %v", arrives, r.Restarted, err)

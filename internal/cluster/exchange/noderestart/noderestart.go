@@ -1,6 +1,6 @@
 // Package noderestart reports which nodes need a restart, and restarts one on an operator's command
 // (docs/internals/extensions.md#restarts). "testudo restart" drives the order, so that a
-// rollout outlives the restart of any node.
+// rolling restart outlives the restart of any node.
 package noderestart
 
 import (
