@@ -28,15 +28,20 @@ func fixedPorts(ts *testscript.TestScript, _ bool, _ []string) {
 	})
 }
 
-// bearer implements "bearer FILE URL STATUS", which repeats a request with the token in FILE until
-// it gets the status. It doesn't verify the server's certificate, which may have expired.
+// bearer implements "bearer FILE URL STATUS [BODY]", which repeats a request with the token in FILE
+// until it gets the status. With a body, the request is a POST. It doesn't verify the server's
+// certificate, which may have expired.
 func bearer(ts *testscript.TestScript, _ bool, args []string) {
-	request, err := http.NewRequest(http.MethodGet, args[1], nil)
-	ts.Check(err)
-	request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(ts.ReadFile(args[0])))
+	method, body := http.MethodGet, ""
+	if len(args) > 3 {
+		method, body = http.MethodPost, args[3]
+	}
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	defer client.CloseIdleConnections()
 	waitUntil(ts, args[0]+" gets status "+args[2], func() bool {
+		request, err := http.NewRequest(method, args[1], strings.NewReader(body))
+		ts.Check(err)
+		request.Header.Set("Authorization", "Bearer "+strings.TrimSpace(ts.ReadFile(args[0])))
 		answer, err := client.Do(request)
 		if err != nil {
 			return false

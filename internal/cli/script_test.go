@@ -65,6 +65,7 @@ var longScripts = map[string]string{
 	"examples":           "compiles or tests the whole ruleset 27 times",
 	"migrate":            "a variant of TestMigrate",
 	"operating":          "runs 30 commands and starts eight nodes",
+	"released04drops":    "waits 80 s until the node asks its agent",
 }
 
 // TestCommandLine runs the scripts in testdata. They can use the commands from
@@ -129,6 +130,10 @@ func scriptCommands() map[string]func(ts *testscript.TestScript, neg bool, args 
 		"code":       exitCode,
 		"ports":      ports,
 		"fixedports": fixedPorts,
+		"unpack04":   unpackHomesOf04,
+		"hasstate04": hasStateOf04,
+		"bucket":     serveBucket,
+		"dropping":   connectDroppingAgent,
 		"bearer":     bearer,
 		"ready":      ready,
 		"signal":     sendSignal,
