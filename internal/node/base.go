@@ -14,6 +14,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/node/restart"
 	"testudo/internal/node/selfcheck"
 	"testudo/internal/node/services"
@@ -30,23 +31,24 @@ import (
 // base holds the dependencies that all of the node's services are built with. Its fields
 // don't change after instance.buildFoundation; current returns the settings that can.
 type base struct {
-	options  Options
-	plan     services.Plan
-	cfg      *config.Config // from plan.Config(); may mark more services as external than options.Config does
-	home     confine.Dir
-	notifier *filewatch.Notifier // nil if files are only polled
-	keys     *keytable.Table
-	holders  *keystore.Holders
-	identity *identity.Holder
-	log      *slog.Logger
-	metrics  *status.Registry
-	health   *status.Board
-	budget   *descriptors.Budget
-	releases releases
-	key      *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
-	live     reloadState       // for Reload and NeedsRestart
-	restarts *restart.Restarter
-	checks   *selfcheck.Checker // set by newHealth
+	options   Options
+	plan      services.Plan
+	cfg       *config.Config // from plan.Config(); may mark more services as external than options.Config does
+	home      confine.Dir
+	ownTables *ledger.Tables      // the tables that are never replicated
+	notifier  *filewatch.Notifier // nil if files are only polled
+	keys      *keytable.Table
+	holders   *keystore.Holders
+	identity  *identity.Holder
+	log       *slog.Logger
+	metrics   *status.Registry
+	health    *status.Board
+	budget    *descriptors.Budget
+	releases  releases
+	key       *sharedkey.Holder // use it in place of cfg.Cluster.Key, which a rotation outdates
+	live      reloadState       // for Reload and NeedsRestart
+	restarts  *restart.Restarter
+	checks    *selfcheck.Checker // set by newHealth
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 

@@ -41,17 +41,17 @@ func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
 	return call.worker.drops.Report(ctx, r)
 }
 
-func (s *roleRunner) dropBook(table ledger.Table, lease ledger.Lease) *drops.Book {
+func (s *roleRunner) dropBook(store *ledger.Store) *drops.Book {
 	announce := func(ctx context.Context, loss drops.Loss) error {
 		return s.submit(ctx, dropwatch.Event(loss).Message())
 	}
-	return &drops.Book{Home: s.home, Table: table, Lease: lease, Announce: announce, Log: s.taskLog("Agents")}
+	return &drops.Book{Store: store, Announce: announce}
 }
 
-func (s *roleRunner) masterDrops(r *role, lease ledger.Lease) *drops.Master {
-	return &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(ledger.Drops, lease)}
+func (s *roleRunner) masterDrops(r *role) *drops.Master {
+	return &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(r.tables.Store(drops.Table))}
 }
 
 func (s *roleRunner) workerDrops() *drops.Worker {
-	return &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(ledger.OwnDrops, nil)}
+	return &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(s.ownTables.Store(drops.OwnTable))}
 }

@@ -45,7 +45,7 @@ func editConfig(b *base, state nodeState, rules editapi.RulesetStore, groups edi
 func (s *apiFunctions) editor(r *role) *editapi.API {
 	cfg := s.edits
 	cfg.IsMounted = func(file string) bool {
-		return r.master != nil && r.master.mounted != nil && r.master.mounted.All()[file] != nil
+		return r.master != nil && r.master.mounted != nil && r.master.mounted.Get(file) != nil
 	}
 	cfg.PastSilences = func(ctx context.Context) []string {
 		return r.master.history.ChangedFiles(ctx, ruleset.IsSilence)

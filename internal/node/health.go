@@ -40,7 +40,7 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 		return r.master.reasons.Own(), health.Duty{}
 	}
 	s.run("own alerts", func(ctx context.Context) error {
-		return healthalert.WatchNode(ctx, b.alarmConfig(events.Submit), round)
+		return healthalert.WatchNode(ctx, b.alarmConfig(b.ownTables, events.Submit), round)
 	})
 	s.run("farewell", func(ctx context.Context) error {
 		<-ctx.Done()
@@ -55,18 +55,18 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 // recheck brings the results of the node's checks up to date.
 func (b *base) recheck() { b.checks.Check() }
 
-func (b *base) alarmConfig(submit func(context.Context, []byte) error) healthalert.Config {
-	return healthalert.Config{Home: b.home, Submit: submit, Log: b.taskLog("Health")}
+func (b *base) alarmConfig(tables *ledger.Tables, submit func(context.Context, []byte) error) healthalert.Config {
+	return healthalert.Config{Tables: tables, Submit: submit, Log: b.taskLog("Health")}
 }
 
 // masterAlarms makes a master raise the alerts about its cluster.
-func (s *roleRunner) masterAlarms(r *role, lease ledger.Lease) {
+func (s *roleRunner) masterAlarms(r *role) {
 	takeover := healthalert.Takeover{SawLoss: s.lostMaster.Load()}
 	if own := s.election.controller.Replica(); own != nil {
 		takeover.Changes = own.Status().Changes
 	}
 	r.group.Add("alerts about the cluster", func(ctx context.Context) error {
-		return healthalert.WatchCluster(ctx, s.alarmConfig(s.submit), lease, takeover, r.master.reasons.Round)
+		return healthalert.WatchCluster(ctx, s.alarmConfig(r.tables, s.submit), takeover, r.master.reasons.Round)
 	})
 }
 

@@ -13,25 +13,21 @@ import (
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/ledger"
 )
 
 // masterAuthority builds the master's end of the exchange of identities.
-func (s *roleRunner) masterAuthority(ctx context.Context, r *role, lease ledger.Lease) error {
+func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (err error) {
 	m, cluster := r.master, &s.cfg.Cluster
-	store, err := ledger.OpenStore(ctx, s.home, ledger.Identity, lease)
-	if err == nil {
-		m.authority, err = authority.OpenMaster(ctx, authority.MasterConfig{
-			Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Store: store,
-			Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
-			Workers: m.members, Absent: m.absent, Members: s.election.members,
-			Settings:     func(ctx context.Context) ([]byte, error) { return m.settings.Snapshot(ctx) },
-			Joined:       s.audit.joined,
-			Standing:     s.options.Standing,
-			RemoveMember: func(ctx context.Context, name string) error { return s.election.controller.Replica().Remove(ctx, name) },
-			Log:          s.log, Health: r.health,
-		})
-	}
+	m.authority, err = authority.OpenMaster(ctx, authority.MasterConfig{
+		Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Tables: r.tables,
+		Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
+		Workers: m.members, Absent: m.absent, Members: s.election.members,
+		Settings:     func(ctx context.Context) ([]byte, error) { return m.settings.Snapshot(ctx) },
+		Joined:       s.audit.joined,
+		Standing:     s.options.Standing,
+		RemoveMember: func(ctx context.Context, name string) error { return s.election.controller.Replica().Remove(ctx, name) },
+		Log:          s.log, Health: r.health,
+	})
 	if err != nil {
 		return fmt.Errorf("open the nodes' identities: %w", err)
 	}

@@ -76,18 +76,19 @@ type masterRole struct {
 	sharedKey *sharedkey.Master
 	senders   *ingesttoken.Master
 	history   *confighistory.History
-	mounted   *ledger.Store // the table ledger.Mounted; nil without mounted files
+	mounted   *ledger.Store // of mounted.Table; nil without mounted files
 	holdings  *alertcoverage.Master
 	inbox     *inbox.Book
 	pruning   *alertprune.Master
 	member    *member.Master
 	lease     ledger.Lease // nil on a fixed master
+	tables    *ledger.Tables
 	listener  net.Listener // accepts the workers
 }
 
 // buildMaster sets up r as the master role.
 func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
-	r.master = &masterRole{cluster: &fanout.Cluster{Self: s.cfg.Cluster.NodeName}, lease: spec.lease, listener: spec.workers}
+	r.master = &masterRole{cluster: &fanout.Cluster{Self: s.cfg.Cluster.NodeName}, tables: r.tables, lease: spec.lease, listener: spec.workers}
 	if err := s.masterVersion(ctx, spec.lease); err != nil {
 		return err
 	}
@@ -95,23 +96,24 @@ func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) er
 	if err := s.takeOver(ctx, r, spec); err != nil {
 		return err
 	}
-	if err := s.masterAuthority(ctx, r, spec.lease); err != nil {
+	if err := r.tables.OpenRequired(ctx); err != nil {
 		return err
 	}
-	if err := s.masterKey(ctx, r, spec.lease); err != nil {
+	if err := s.masterAuthority(ctx, r); err != nil {
 		return err
 	}
-	if err := s.masterSenders(ctx, r, spec.lease); err != nil {
+	if err := s.masterKey(ctx, r); err != nil {
 		return err
 	}
-	s.masterHistory(r, spec.lease)
-	r.master.drops = s.masterDrops(r, spec.lease)
-	r.master.sources = s.masterSources(r, spec.lease)
-	s.masterHoldings(ctx, r, spec.lease)
-	s.masterInbox(r, spec.lease)
-	if err := s.masterMounted(ctx, r, spec.lease); err != nil {
+	if err := s.masterSenders(ctx, r); err != nil {
 		return err
 	}
+	s.masterHistory(r)
+	r.master.drops = s.masterDrops(r)
+	r.master.sources = s.masterSources(r)
+	s.masterHoldings(ctx, r)
+	s.masterInbox(r)
+	s.masterMounted(ctx, r)
 	r.master.feeds = feedsync.NewMaster(s.feedSupplier(r), r.master.cluster)
 
 	agents := s.masterAgents(r)
@@ -392,7 +394,7 @@ func (s *roleRunner) masterCluster(ctx context.Context, r *role, lease ledger.Le
 	r.group.Add("record of alerts", m.holdings.Run)
 	r.group.Add("inbox", m.inbox.Run)
 	r.group.Add("sources of logs", m.sources.Run)
-	s.masterAlarms(r, lease)
+	s.masterAlarms(r)
 	s.masterHAProxy(r)
 	s.masterLists(r)
 	s.masterSilences(r)

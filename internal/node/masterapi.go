@@ -105,10 +105,10 @@ func (s *roleRunner) masterAPI(r *role) ([]member.Exchange, error) {
 }
 
 // masterHistory builds the history of the master's settings and synchronised files.
-func (s *roleRunner) masterHistory(r *role, lease ledger.Lease) {
+func (s *roleRunner) masterHistory(r *role) {
 	m := r.master
 	m.history = confighistory.New(confighistory.Config{
-		Home: s.home, Lease: lease, Audit: s.audit.trail, Health: r.health, Log: s.taskLog("History"),
+		Home: s.home, Tables: r.tables, Audit: s.audit.trail, Health: r.health, Log: s.taskLog("History"),
 		Sources: map[string]confighistory.Source{
 			confighistory.SettingsSource: &confighistory.Settings{Master: m.settings},
 			confighistory.FilesSource:    &confighistory.Files{Master: m.files, Home: s.home, Config: s.cfg},
@@ -206,10 +206,10 @@ func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name strin
 }
 
 // masterKey builds the master's end of the rotation of the shared key.
-func (s *roleRunner) masterKey(ctx context.Context, r *role, lease ledger.Lease) (err error) {
+func (s *roleRunner) masterKey(ctx context.Context, r *role) (err error) {
 	m, self := r.master, s.cfg.Cluster.NodeName
 	m.sharedKey, err = sharedkey.NewMaster(ctx, sharedkey.MasterConfig{
-		Name: self, Holder: s.key, Lease: lease, Absent: workersFiles{role: m}.Absent, Eligible: s.election.knownEligible, Log: s.log,
+		Name: self, Holder: s.key, Tables: r.tables, Absent: workersFiles{role: m}.Absent, Eligible: s.election.knownEligible, Log: s.log,
 		HasIdentity: func(name string) bool { return name == self && s.identity.Has() || m.authority.HasJoined(name) },
 	})
 	if err == nil {

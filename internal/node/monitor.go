@@ -41,11 +41,12 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 }
 
 // term implements monitor.Config.Term.
-func (s *roleSwitch) term() (lease ledger.Lease, isMaster bool) {
-	if m := s.master(); m != nil {
-		return m.lease, true
+func (s *roleSwitch) term() (sent *ledger.Store, isMaster bool) {
+	m := s.master()
+	if m == nil || m.lease == nil {
+		return nil, m != nil
 	}
-	return nil, false
+	return m.tables.Store(monitor.Table), true
 }
 
 // newLastStates builds the service with which a master that stops sends its workers the agents'

@@ -177,8 +177,12 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	}
 	n.files, err = newFiles(ctx, b) // sets b.home
 	n.add(n.files)
+	if err != nil {
+		return err
+	}
 	b.accepted = newAccepted(b, &n.roles)
-	return err
+	n.add(newOwnTables(b))
+	return nil
 }
 
 // buildCluster builds the node's role, the services that a role uses, and the local socket.

@@ -49,6 +49,7 @@ type role struct {
 	master *masterRole // nil on a worker
 	worker *workerRole // nil on the master
 
+	tables *ledger.Tables
 	group  *lifecycle.Group
 	health *status.Board // the node's health board, scoped so that closeRole can clear this role's conditions
 
@@ -189,6 +190,8 @@ func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err
 	s.setMaster(spec.master)
 	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope(), section: s.clusterSection}
 	r.life, r.end = context.WithCancel(context.Background())
+	r.tables = s.roleTables(r, spec)
+	r.group.Add("tables", r.tables.Run)
 	if spec.master {
 		err = s.buildMaster(ctx, r, spec)
 	} else {
@@ -269,6 +272,7 @@ func (s *roleRunner) showRole() {
 		}
 		return nil
 	}))
+	s.show(snapshotOf("", func() statusview.StateGaps { return statusview.StateGaps{Tables: latest().tables.Gaps()} }))
 	s.show(snapshotOf("connected_to_master_since", func() *time.Time {
 		if w := latest().worker; w != nil {
 			return statusview.OptionalTime(w.member.Connected())

@@ -14,7 +14,6 @@ import (
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
 )
@@ -100,26 +99,30 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 }
 
 // masterHoldings builds the master's record of which node holds which alerts.
-func (s *roleRunner) masterHoldings(ctx context.Context, r *role, lease ledger.Lease) {
+func (s *roleRunner) masterHoldings(ctx context.Context, r *role) {
 	m := r.master
 	s.functions.bucket.Recheck()
 	m.holdings = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
-		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Lease: lease,
+		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Tables: r.tables,
 		Cluster: m.cluster, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
+	if len(m.holdings.Inherited()) == 0 {
+		return
+	}
+	if err := r.tables.NotePromotion(ctx); err != nil {
+		s.log.Warn("Can't record this worker's promotion, so answers may not say which changes it has cost.", "error", err)
+	}
 }
 
 // masterInbox builds the master's record of who deals with which alerts.
-func (s *roleRunner) masterInbox(r *role, lease ledger.Lease) {
+func (s *roleRunner) masterInbox(r *role) {
 	f := s.functions
 	r.master.inbox = inbox.NewBook(inbox.Config{
-		Home:       s.home,
-		Lease:      lease,
-		Visible:    f.alerts.VisibleTo,
-		IsFormer:   s.holders.IsFormer,
-		Health:     r.health,
-		Log:        s.taskLog("Inbox"),
-		IsPromoted: len(r.master.holdings.Inherited()) > 0,
+		Home:     s.home,
+		Tables:   r.tables,
+		Visible:  f.alerts.VisibleTo,
+		IsFormer: s.holders.IsFormer,
+		Log:      s.taskLog("Inbox"),
 		RetentionDays: func() int {
 			if s.current().Testudo.Retention.MaxSize.IsSet() { // it can delete any past day
 				return 1

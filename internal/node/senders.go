@@ -6,20 +6,19 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/feature/ingesttoken"
-	"testudo/internal/installation/ledger"
 )
 
-// newSenders opens this node's copy of the senders' tokens.
+// newSenders builds this node's copy of the senders' tokens.
 func newSenders(b *base, counts func() map[string]httpinput.Counts) ingesttoken.Node {
-	return ingesttoken.Node{Table: ingesttoken.Open(b.home, b.health), Counts: counts, Log: b.taskLog("Senders")}
+	return ingesttoken.Node{Table: ingesttoken.NewTable(), Counts: counts, Log: b.taskLog("Senders")}
 }
 
 // masterSenders builds the master's end of the exchange of the senders' tokens.
-func (s *roleRunner) masterSenders(ctx context.Context, r *role, lease ledger.Lease) (err error) {
+func (s *roleRunner) masterSenders(ctx context.Context, r *role) (err error) {
 	m := r.master
 	m.senders, err = ingesttoken.NewMaster(ctx, ingesttoken.MasterConfig{
 		Node:    s.senders,
-		Lease:   lease,
+		Tables:  r.tables,
 		Cluster: m.cluster,
 	})
 	if err == nil {

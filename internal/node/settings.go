@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/feature/filecheck"
@@ -39,18 +38,14 @@ func (s *roleRunner) masterSettings(ctx context.Context, r *role, lease ledger.L
 }
 
 // masterMounted builds the task that takes over mounted files, if the node has any.
-func (s *roleRunner) masterMounted(ctx context.Context, r *role, lease ledger.Lease) error {
+func (s *roleRunner) masterMounted(ctx context.Context, r *role) {
 	if s.options.Mounted == (mounted.Dirs{}) {
-		return nil
+		return
 	}
-	taken, err := ledger.OpenStore(ctx, s.home, ledger.Mounted, lease)
-	if err != nil {
-		return fmt.Errorf("open the list of mounted files: %w", err)
-	}
-	r.master.mounted = taken
-	mirror := mounted.Mirror{Dirs: s.options.Mounted, History: r.master.history, Taken: taken, Health: r.health, Log: s.taskLog("Settings")}
+	r.master.mounted = r.tables.Store(mounted.Table)
+	_, _ = r.master.mounted.Load(ctx) // it raises a condition
+	mirror := mounted.Mirror{Dirs: s.options.Mounted, History: r.master.history, Tables: r.tables, Health: r.health, Log: s.taskLog("Settings")}
 	r.group.Add("mounted files", mirror.Run)
-	return nil
 }
 
 // masterScale builds the task that forgets the workers that a container platform has removed.

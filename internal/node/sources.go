@@ -3,7 +3,6 @@ package node
 import (
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/feature/sourcewatch"
-	"testudo/internal/installation/ledger"
 )
 
 // ownSources gives a role access to this node's table of sources.
@@ -18,12 +17,11 @@ func (s *roleRunner) ownSources() sourcewatch.Node {
 }
 
 // masterSources builds the master's watch over the sources of all nodes.
-func (s *roleRunner) masterSources(r *role, lease ledger.Lease) *sourcewatch.Master {
+func (s *roleRunner) masterSources(r *role) *sourcewatch.Master {
 	return &sourcewatch.Master{
 		Node:     s.ownSources(),
 		Settings: s.cfg.Testudo.Sources,
-		Home:     s.home,
-		Lease:    lease,
+		Tables:   r.tables,
 		Cluster:  r.master.cluster,
 		Agents:   s.functions.agents,
 		IsFormer: s.holders.IsFormer,

@@ -88,7 +88,7 @@ func (s *roleRunner) buildWorker(ctx context.Context, r *role) error {
 		agents = append(agents, r.worker.keySync)
 	}
 	files := []member.Exchange{
-		r.worker.files, r.worker.settings, ingesttoken.Worker(s.senders),
+		r.worker.files, r.worker.settings, ingesttoken.NewWorker(ctx, s.senders, r.tables),
 		r.worker.feeds, s.election.controller.Follower(),
 	}
 	exchanges := slices.Concat(agents, files, api, s.sightings.workerEnd(), s.logins.workerEnd())

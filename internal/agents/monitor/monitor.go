@@ -48,10 +48,10 @@ type Config struct {
 	// Report enables the events about disconnected agents, and their removal
 	// (monitord.monitor_agents).
 	Report bool
-	// Term reports whether the node is the master, and returns its lease if it is elected. A
+	// Term reports whether the node is the master, and returns its store of Table if it is elected. A
 	// worker ignores Report, because a silent agent may just have moved to another node. If
 	// Term is nil, the node is a fixed master.
-	Term func() (lease ledger.Lease, isMaster bool)
+	Term func() (sent *ledger.Store, isMaster bool)
 	// Timeout is the silence after which an agent is disconnected (agents_disconnection_time).
 	Timeout time.Duration
 	// Grace is how long a master waits for news of the agents before it reports or removes any:
@@ -82,7 +82,7 @@ type Monitor struct {
 
 	waiting    map[agent.ID]listener.Peer // the names of agents whose events aren't due yet
 	sent       []agentdb.Silence          // their events are sent, but the database doesn't say so yet
-	lease      ledger.Lease               // of the current term; nil unless the node is an elected master
+	store      *ledger.Store              // of the current term; nil unless the node is an elected master
 	informedAt time.Time                  // the end of Config.Grace
 
 	stepped   time.Duration // how far the system clock has recently jumped forward; see noteStep
@@ -96,7 +96,7 @@ type Monitor struct {
 func New(c Config) *Monitor {
 	c.Log = logging.OrDiscard(c.Log)
 	if c.Term == nil {
-		c.Term = func() (ledger.Lease, bool) { return nil, true }
+		c.Term = func() (*ledger.Store, bool) { return nil, true }
 	}
 	m := &Monitor{
 		c:          c,

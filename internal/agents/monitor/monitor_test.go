@@ -71,8 +71,8 @@ func (w *fixture) silence(ids ...agent.ID) {
 	w.m.Disconnected(ids)
 }
 
-func fixedUnless(isWorker *atomic.Bool) func() (ledger.Lease, bool) {
-	return func() (ledger.Lease, bool) { return nil, !isWorker.Load() }
+func fixedUnless(isWorker *atomic.Bool) func() (*ledger.Store, bool) {
+	return func() (*ledger.Store, bool) { return nil, !isWorker.Load() }
 }
 
 // start creates a fixture. Call it inside a synctest bubble.
@@ -159,7 +159,8 @@ func TestMonitor_ElectedMastersAlertOnce(t *testing.T) {
 		deposed, current := l.Elect(), l.Elect()
 		var nodes []*fixture
 		for i, lease := range []ledger.Lease{deposed, current, current} {
-			term := func() (ledger.Lease, bool) { return lease, true }
+			store := ledgertest.Master(nil, lease).Store(Table)
+			term := func() (*ledger.Store, bool) { return store, true }
 			w := start(t, Config{Report: true, Grace: time.Duration(i) * time.Minute, Term: term})
 			w.silence(1)
 			nodes = append(nodes, w)

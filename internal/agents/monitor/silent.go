@@ -17,9 +17,9 @@ const alertBatch = 256
 
 // report sends the events that are due (docs/internals/agent-sync.md#one-alert-for-each-silence).
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
-	lease, isMaster := m.c.Term()
-	if !isMaster || lease != m.lease {
-		m.lease = lease
+	store, isMaster := m.c.Term()
+	if !isMaster || store != m.store {
+		m.store = store
 		m.informedAt = now.Add(m.c.Grace)
 	}
 	if err := m.reportRemoved(ctx, isMaster); err != nil {
@@ -47,8 +47,8 @@ func (m *Monitor) report(ctx context.Context, now time.Time) error {
 
 // send sends the events about silences, and adds these to m.sent.
 func (m *Monitor) send(ctx context.Context, due []agentdb.Silence) error {
-	if m.lease != nil { // a deposed master hears nothing, so all agents seem silent to it
-		if err := m.lease.Commit(ctx); err != nil {
+	if m.store != nil { // a deposed master hears nothing, so all agents seem silent to it
+		if err := m.store.Confirm(ctx); err != nil {
 			return err
 		}
 	}
@@ -77,20 +77,27 @@ func (m *Monitor) recordSent(ctx context.Context) error {
 		return err
 	}
 
-	changes := make([]ledger.Change, len(m.sent))
-	for i, silence := range m.sent {
-		record := fmt.Appendf(nil, slotFormat, int(silence.ID), time.Now().Unix())
-		changes[i] = ledger.Put(ledger.Silences, slotOf(silence.ID), record)
+	changes := ledger.Records{}
+	for _, silence := range m.sent {
+		changes[slotOf(silence.ID)] = fmt.Appendf(nil, slotFormat, int(silence.ID), time.Now().Unix())
 	}
 	m.sent = nil
-	if m.lease == nil {
+	if m.store == nil {
 		return nil
 	}
-	return m.lease.Commit(ctx, changes...)
+	return m.store.Commit(ctx, changes)
 }
 
-// The ledger remembers the latest events, for a new master whose copy of the states is behind.
-// Agents share its records, so the table is bounded and needs no cleaning.
+// Table remembers the latest events, for a new master whose copy of the states is behind. Agents
+// share its records, so the table is bounded and needs no cleaning.
+var Table = &ledger.Declaration{
+	Name:      "silences",
+	Holds:     "the latest alerts about disconnected agents",
+	Storage:   ledger.LedgerOnly,
+	OnRestore: ledger.GoBack,
+	IfLost:    "An alert about a disconnected agent may come twice.",
+}
+
 const (
 	ledgerSlots = 1 << 16
 	slotFormat  = "1 %d %d" // the format's version, the agent, and the time of its event
@@ -100,12 +107,11 @@ func slotOf(id agent.ID) string { return strconv.Itoa(int(id % ledgerSlots)) }
 
 // isInLedger reports whether an earlier master has sent the event about a silence.
 func (m *Monitor) isInLedger(silence agentdb.Silence) bool {
-	if m.lease == nil {
+	if m.store == nil {
 		return false
 	}
-	record, _ := m.lease.Get(ledger.Silences, slotOf(silence.ID))
 	var id, sentAt int64
-	_, err := fmt.Sscanf(string(record.Value), slotFormat, &id, &sentAt)
+	_, err := fmt.Sscanf(string(m.store.Get(slotOf(silence.ID))), slotFormat, &id, &sentAt)
 	if err != nil || id != int64(silence.ID) {
 		return false
 	}

@@ -58,15 +58,8 @@ func explainMaster(p *recovery.Plan) (text string) {
 		text += "If this machine replaces another, that one must stay off, and no worker may have become the master.\n"
 	}
 	text += "This is a master: it and its workers lose the groups and rules that are newer than the backup.\n" + clustercmd.UsersGoBack
-	if p.MayUndoInbox() {
-		text += "The inbox of alerts goes back too: newer notes are lost, and alerts that were closed since are open again.\n"
-	}
-	if p.UndoesRevocations() {
-		text += clustercmd.NodesGoBack
-	}
-	if p.MayReviveSenders() {
-		text += "Senders that were added since the backup are gone, and removed ones work until a worker connects. " +
-			"Check 'testudo senders list'.\n"
+	for _, warning := range p.Warnings {
+		text += warning + "\n"
 	}
 	return text
 }

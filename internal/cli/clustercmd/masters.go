@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/cli/command"
+	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
@@ -284,7 +285,10 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 		path, date) + UsersGoBack + retentionGoesBack
 	if s.Master == "" {
 		explanation += "That includes changes which other members still have. " +
-			"To keep those, use 'testudo ctl masters promote' instead.\n" + NodesGoBack + LaterChangesUnknown
+			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown
+	}
+	for _, warning := range statetables.All().Warnings(s.Master != "") {
+		explanation += warning + "\n"
 	}
 	return c.Confirm(e, explanation, "Restore it?")
 }
@@ -296,9 +300,6 @@ const (
 		"All login tokens end, so that revoked ones stay revoked.\n"
 	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; " +
 		"'testudo status' then says which.\n"
-	NodesGoBack = "Revocations of nodes since the backup are undone, and so are rotations. " +
-		"Repeat them with 'testudo ctl forget NAME' and the rotations of secrets. " +
-		"The backup's invitations are revoked; make new ones with 'testudo ctl invite'.\n"
 	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, " +
 		"or whether the enrolment password was changed; repeat those changes. " +
 		"It may give the ids of newer agents again until a worker that knew them has connected.\n"

@@ -72,7 +72,7 @@ func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 	w.Master = OpenMaster(w.Context(), MasterConfig{
 		Shelf:   NewShelf(home.Name(), name, w.retention),
 		Home:    home,
-		Lease:   lease,
+		Tables:  ledgertest.Master(home, lease),
 		Health:  status.NewBoard(),
 		Log:     slog.New(slog.DiscardHandler),
 		Cluster: &fanout.Cluster{Self: name},

@@ -42,7 +42,7 @@ const (
 type MasterConfig struct {
 	Shelf   *Shelf // the master's own
 	Home    confine.Dir
-	Lease   ledger.Lease // nil on a fixed master
+	Tables  *ledger.Tables
 	Cluster *fanout.Cluster
 	Members func() []member.Member
 	Absent  func() []member.Departure
@@ -61,8 +61,9 @@ type Master struct {
 	inherited []string // see Inherited
 	verdicts  verdicts
 
-	saving sync.Mutex // guards saved; lock it before mu
-	saved  records
+	saving   sync.Mutex // guards the next two fields; lock it before mu
+	isLoaded bool       // saved has the stored records
+	saved    records
 
 	mu      sync.Mutex
 	records records
@@ -71,24 +72,36 @@ type Master struct {
 
 // OpenMaster reads the stored records. A damaged table doesn't stop the master; the nodes report again.
 func OpenMaster(ctx context.Context, cfg MasterConfig) *Master {
-	store, openErr := ledger.OpenStore(ctx, cfg.Home, ledger.Holdings, cfg.Lease) // the store works after an error too
-	store.SaveChangesSeparately()
-	saved, loadErr := load(store)
-	if err := cmp.Or(openErr, loadErr); err != nil {
-		cfg.Log.Warn("Can't open the record of the nodes' alerts; searches may not mention alerts that were lost before now.",
-			"error", err)
-	}
 	m := &Master{
-		cfg: cfg, store: store, saved: saved, records: maps.Clone(saved), digests: map[string]*lastDigest{},
+		cfg: cfg, store: cfg.Tables.Store(Table), records: records{}, digests: map[string]*lastDigest{},
 		searches: make(chan struct{}, maxRounds/2), due: make(chan struct{}, 1),
 		verdicts: verdicts{due: make(chan struct{}, 1), byLoss: map[lossIn]verdict{}},
 	}
-	m.publish(saved)
+	m.load(ctx)
 	if err := m.inherit(ctx); err != nil {
 		cfg.Log.Warn("Can't take over the previous master's list of nodes; absent nodes and lost alerts may go unmentioned.",
 			"error", err)
 	}
 	return m
+}
+
+// load takes over the stored records, once. While the table is unreadable, the master works from memory.
+func (m *Master) load(ctx context.Context) {
+	m.saving.Lock()
+	defer m.saving.Unlock()
+	if m.isLoaded {
+		return
+	}
+	stored, err := m.store.Load(ctx)
+	if err != nil { // the store raises a condition
+		return
+	}
+	m.isLoaded = true
+	m.saved = decodeRecords(stored)
+	m.publish(m.saved)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.records = maps.Clone(m.saved)
 }
 
 // Offer implements member.Exchange.
@@ -110,13 +123,10 @@ func (m *Master) Run(ctx context.Context) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	watching.Go(func() { m.watchBucket(ctx) })
-	var failures logging.Recurring
 	for ctx.Err() == nil {
+		m.load(ctx)
 		m.round(ctx, roundTime)
-		if err := m.save(ctx); err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {
-			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save which node holds which alerts; trying again.",
-				slog.Any("error", err))
-		}
+		_ = m.save(ctx) // the store raises a condition, and the next round tries again
 		wakeup.WaitUntil(ctx, m.due, lifecycle.Tick(roundTime))
 	}
 	return nil

@@ -68,7 +68,7 @@ func (m *Master) inherit(ctx context.Context) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if m.cfg.Lease == nil {
+	if m.cfg.Tables.Lease() == nil {
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,6 +12,19 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sorted"
 )
+
+// Table holds the records.
+var Table = &ledger.Declaration{
+	Name:         "holdings",
+	Holds:        "the record of which node holds, or has lost, which alerts",
+	Storage:      ledger.MasterTable,
+	OnWorkers:    true, // see outline
+	OnRestore:    ledger.KeepPresent,
+	IfLost:       "Searches may not mention alerts that a node has lost in the meantime.",
+	IfUnreadable: ledger.SetAside,
+	Check:        checkEntry,
+	IsLarge:      true,
+}
 
 // A node has two entries in the table, so that a new alert rewrites only the small one. The
 // prefixes of their keys hold the version of the format; other keys are left alone.
@@ -24,31 +36,37 @@ const (
 // records holds the record of each node, by name.
 type records map[string]*record
 
-// load returns the records that it can read, also with an error.
-func load(store *ledger.Store) (all records, err error) {
-	all = records{}
-	entries := store.All()
-	for key, text := range entries {
+func checkEntry(key string, value []byte) error {
+	if !strings.HasPrefix(key, recentPrefix) && !strings.HasPrefix(key, pastPrefix) {
+		return nil
+	}
+	return ledger.IsJSON[record](key, value)
+}
+
+// decodeRecords joins the two entries of each node. Damage may have cost one of them.
+func decodeRecords(stored ledger.Records) records {
+	all := records{}
+	entries := ledger.DecodeJSON[record](stored)
+	for key := range entries {
 		node, ok := strings.CutPrefix(key, recentPrefix)
+		if !ok {
+			node, ok = strings.CutPrefix(key, pastPrefix)
+		}
 		if !ok {
 			continue
 		}
-		var r, past record
-		if json.Unmarshal(text, &r) != nil || json.Unmarshal(entries[pastPrefix+node], &past) != nil {
-			err = fmt.Errorf("the record of %s in %s is damaged", node, ledger.StorePath(ledger.Holdings))
-			continue
-		}
+		r, past := entries[recentPrefix+node], entries[pastPrefix+node]
 		r.Files = slices.Concat(past.Files, r.Files)
 		r.Losses = past.Losses
 		all[node] = &r
 	}
-	return all, err
+	return all
 }
 
 // commit stores the records that differ from those in saved.
 func (all records) commit(ctx context.Context, store *ledger.Store, saved records) error {
 	entries := store.All()
-	changes := map[string][]byte{}
+	changes := ledger.Records{}
 	put := func(key string, r record) {
 		text, _ := json.Marshal(r) // it has only numbers and texts
 		if !bytes.Equal(text, entries[key]) {
@@ -67,9 +85,6 @@ func (all records) commit(ctx context.Context, store *ledger.Store, saved record
 			changes[recentPrefix+node], changes[pastPrefix+node] = nil, nil
 		}
 	}
-	if len(changes) == 0 {
-		return nil
-	}
 	return store.Commit(ctx, changes)
 }
 
@@ -84,13 +99,12 @@ func (all records) periods() []alertapi.Loss {
 
 // Stored returns the losses that the stopped node in home knew as a master. It ignores a
 // damaged table, which the node reports when it starts.
-func Stored(ctx context.Context, home string) []alertapi.Loss {
+func Stored(home string) []alertapi.Loss {
 	dir, err := confine.Open(home)
 	if err != nil {
 		return nil
 	}
 	defer dir.Close()
-	store, _ := ledger.OpenStore(ctx, dir, ledger.Holdings, nil)
-	all, _ := load(store)
-	return all.periods()
+	stored, _ := Table.Read(ledger.ReaderOf(dir))
+	return decodeRecords(stored).periods()
 }

@@ -185,12 +185,18 @@ func (q query) list() Report {
 			r.Notes = append(r.Notes, "Changes of "+name+" aren't recorded: "+q.whyUnknown(name)+".")
 		}
 	}
+	for _, g := range q.cfg.Tables.Gaps()[Table.Name] {
+		isBeforeList := r.Older+r.Dropped > 0 && len(r.Entries) > 0 && g.Until.Before(r.Entries[len(r.Entries)-1].Time)
+		if !isBeforeList {
+			r.Notes = append(r.Notes, "The history may lack the changes "+g.Period()+", because "+g.Cause.Reason()+".")
+		}
+	}
 	return r
 }
 
 // whyUnknown explains why a source has no snapshot.
 func (q query) whyUnknown(source string) string {
-	if source == SettingsSource && q.cfg.Lease != nil {
+	if source == SettingsSource && q.cfg.Tables.Lease() != nil {
 		return "this elected master doesn't follow the cluster's settings (settings.follow), or can't use them"
 	}
 	return "the master hasn't been able to read and accept them yet"

@@ -70,7 +70,7 @@ const (
 // Config configures a History.
 type Config struct {
 	Home    confine.Dir
-	Lease   ledger.Lease // nil on a fixed master
+	Tables  *ledger.Tables
 	Sources map[string]Source
 	Limits  func() (entries int, bytes int64)
 	Audit   *audit.Log // may be nil
@@ -116,6 +116,8 @@ func (h *History) Run(ctx context.Context) error {
 		case err == nil:
 			failures.Recovered(h.cfg.Log, "Changes are recorded in the history again.")
 			h.cfg.Health.Clear(condUnrecorded)
+		case errors.Is(err, ledger.ErrUnreadable): // the store has raised the condition
+			retry = time.After(retryPause)
 		case ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed):
 			text := "Can't record changes in the history, so they can't be rolled back: " + err.Error()
 			failures.Fail(h.cfg.Log, slog.LevelWarn, text)
@@ -157,7 +159,7 @@ func (h *History) locked(ctx context.Context, f func() error) (err error) {
 		return ctx.Err()
 	}
 	if h.store == nil {
-		if h.store, err = openStore(ctx, h.cfg.Home, h.cfg.Lease); err != nil {
+		if h.store, err = openStore(ctx, h.cfg.Home, h.cfg.Tables); err != nil {
 			return err
 		}
 	}

@@ -95,7 +95,7 @@ func (f *fixture) start(dir string, lease ledger.Lease) {
 	check.Must(f, home.MkdirAll(layout.DatabaseDir, 0o700))
 	f.source.home = home
 	f.History = New(Config{
-		Home: home, Lease: lease, Sources: map[string]Source{FilesSource: f.source}, Health: status.NewBoard(), Log: check.NewLog().Logger(),
+		Home: home, Tables: ledgertest.Master(home, lease), Sources: map[string]Source{FilesSource: f.source}, Health: status.NewBoard(), Log: check.NewLog().Logger(),
 		Limits: func() (int, int64) { return f.entries, f.bytes },
 	})
 	f.must(Request{Op: OpList})

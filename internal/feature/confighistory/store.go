@@ -24,15 +24,46 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// The tables and their keys (docs/internals/history.md#format).
-const (
-	indexTable   ledger.Table = "history"
-	contentTable ledger.Table = "history.contents"
+// Table is the index of the history (docs/internals/history.md#format).
+var Table = &ledger.Declaration{
+	Name:         "history",
+	Holds:        "the history of the configuration",
+	Storage:      ledger.MasterTable,
+	OnRestore:    ledger.GoBack,
+	IfLost:       "The history of the configuration lacks the newer changes, so they can't be rolled back.",
+	IfUnreadable: ledger.AwaitRepair,
+	Check:        checkRecord,
+	IsLarge:      true,
+	Unreadable:   condUnrecorded,
+}
 
+// ContentTable makes the ledger keep the contents that the index names. A fixed master has them in
+// layout.HistoryDir.
+var ContentTable = &ledger.Declaration{
+	Name:         "history.contents",
+	Holds:        "the earlier versions of files in the history",
+	Storage:      ledger.OwnFiles,
+	OnRestore:    ledger.GoBack,
+	IfLost:       "Newer versions can't be shown or rolled back to.",
+	IfUnreadable: "that version can't be shown",
+}
+
+// The keys of Table.
+const (
 	entryKey  = "entry/"  // + number: an entry
 	fileKey   = "file/"   // + source/path: the current version of a file
 	sourceKey = "source/" // + source: exists once all files of the source are recorded
 )
+
+func checkRecord(key string, value []byte) error {
+	switch {
+	case strings.HasPrefix(key, fileKey):
+		return ledger.IsJSON[version](key, value)
+	case strings.HasPrefix(key, entryKey):
+		return ledger.IsJSON[entry](key, value)
+	}
+	return nil
+}
 
 // digest is a manifest.Digest that JSON holds in base64.
 type digest manifest.Digest
@@ -133,18 +164,17 @@ func setOrDelete[V any](m map[digest]V, d digest, value V, set bool) {
 	}
 }
 
-func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *store, err error) {
-	s := &store{home: home, lease: lease, current: map[file]version{}, sources: map[string]bool{}, stored: map[digest]bool{}}
+func openStore(ctx context.Context, home confine.Dir, tables *ledger.Tables) (*store, error) {
+	lease := tables.Lease()
+	s := &store{home: home, lease: lease, index: tables.Store(Table), current: map[file]version{}, sources: map[string]bool{}, stored: map[digest]bool{}}
 	s.files, s.uses, s.outdated = map[string]*manifest.Manifest{}, map[digest]use{}, map[digest]bool{}
-	if s.index, err = ledger.OpenStore(ctx, home, indexTable, lease); err != nil {
+	stored, err := s.index.Load(ctx)
+	if err != nil {
 		return nil, err
 	}
-	s.index.SaveChangesSeparately()
-	if err := s.apply(s.index.All()); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", ledger.StorePath(indexTable), err)
-	}
+	s.apply(stored)
 	if lease != nil {
-		for r := range lease.All(contentTable) {
+		for r := range lease.All(ContentTable.Name) {
 			s.setStored(digest(r.Content), true)
 		}
 	}
@@ -172,11 +202,11 @@ func openStore(ctx context.Context, home confine.Dir, lease ledger.Lease) (_ *st
 
 func localPath(d digest) string { return path.Join(layout.HistoryDir, d.String()) }
 
-// apply updates the fields of s from committed records. It skips keys that it doesn't know.
-func (s *store) apply(records map[string][]byte) error {
+// apply updates the fields of s from committed records, which have passed checkRecord. It skips
+// keys that it doesn't know.
+func (s *store) apply(records ledger.Records) {
 	edits := map[string]manifest.Edits{}
 	for key, value := range records {
-		var err error
 		switch kind, name, _ := strings.Cut(key, "/"); kind + "/" {
 		case sourceKey:
 			s.sources[name] = true
@@ -184,31 +214,31 @@ func (s *store) apply(records map[string][]byte) error {
 			var f file
 			var v version
 			f.Source, f.Path, _ = strings.Cut(name, "/")
-			if value != nil {
-				err = json.Unmarshal(value, &v)
-			}
+			_ = json.Unmarshal(value, &v) // a deleted file has no value
 			if edits[f.Source] == nil {
 				edits[f.Source] = manifest.Edits{}
 			}
 			edits[f.Source][f.Path] = s.setCurrent(f, v)
 		case entryKey:
-			e := entry{size: int64(len(value))}
-			if value == nil {
-				number, _ := strconv.Atoi(name)
-				s.entries = slices.DeleteFunc(s.entries, func(e entry) bool { return e.Number == number })
-			} else if err = json.Unmarshal(value, &e); err == nil {
-				s.entries = append(s.entries, e)
-			}
-		}
-		if err != nil {
-			return fmt.Errorf("record %q: %w", key, err)
+			s.applyEntry(name, value)
 		}
 	}
 	for source, edits := range edits {
 		s.files[source] = cmp.Or(s.files[source], manifest.Empty()).With(edits)
 	}
 	slices.SortFunc(s.entries, func(a, b entry) int { return a.Number - b.Number })
-	return nil
+}
+
+// applyEntry adds an entry, or deletes the one with this number if value is nil.
+func (s *store) applyEntry(number string, value []byte) {
+	if value == nil {
+		n, _ := strconv.Atoi(number)
+		s.entries = slices.DeleteFunc(s.entries, func(e entry) bool { return e.Number == n })
+		return
+	}
+	e := entry{size: int64(len(value))}
+	_ = json.Unmarshal(value, &e)
+	s.entries = append(s.entries, e)
 }
 
 // setCurrent changes the current version of a file. It returns the file's entry for s.files, or nil
@@ -296,7 +326,8 @@ func (s *store) commit(ctx context.Context, records map[string][]byte) error {
 	if err := s.index.Commit(ctx, records); err != nil {
 		return err
 	}
-	return s.apply(records)
+	s.apply(records)
+	return nil
 }
 
 // setReferences adds or deletes the records that make the ledger keep contents.
@@ -304,7 +335,7 @@ func (s *store) setReferences(ctx context.Context, digests []digest, keep bool) 
 	for batch := range slices.Chunk(digests, maxChanges) {
 		changes := make([]ledger.Change, len(batch))
 		for i, d := range batch {
-			changes[i] = ledger.Delete(contentTable, d.String())
+			changes[i] = ledger.Delete(ContentTable.Name, d.String())
 			if keep {
 				changes[i].Delete, changes[i].Content = false, manifest.Digest(d)
 			}

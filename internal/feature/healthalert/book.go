@@ -3,12 +3,12 @@ package healthalert
 import (
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sorted"
 )
 
@@ -39,27 +39,25 @@ type book struct {
 	lastTime time.Time
 }
 
-// openBook returns a book with the stored records. It skips the damaged ones, and reports one of them.
-func openBook(stored map[string][]byte) (b *book, err error) {
-	b = &book{records: map[string]*record{}, changed: map[string]bool{}, ages: map[string]time.Duration{}}
-	for key, value := range stored {
-		r := new(record)
-		if damage := json.Unmarshal(value, r); damage != nil {
-			err = fmt.Errorf("read the record of %.80q: %w", key, damage)
-			b.changed[key] = true
-			continue
+func newBook() *book {
+	return &book{records: map[string]*record{}, changed: map[string]bool{}, ages: map[string]time.Duration{}}
+}
+
+// add takes over the stored records of the problems that the book doesn't know.
+func (b *book) add(stored ledger.Records) {
+	for key, r := range ledger.DecodeJSON[record](stored) {
+		if b.records[key] == nil && !b.changed[key] {
+			b.records[key] = &r
 		}
-		b.records[key] = r
 	}
-	return b, err
 }
 
 // save passes the changed records to commit; nil stands for a deleted one.
-func (b *book) save(commit func(map[string][]byte) error) error {
+func (b *book) save(commit func(ledger.Records) error) error {
 	if len(b.changed) == 0 {
 		return nil
 	}
-	changes := map[string][]byte{}
+	changes := ledger.Records{}
 	for key := range b.changed {
 		changes[key] = nil
 		if r := b.records[key]; r != nil {

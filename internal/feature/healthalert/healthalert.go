@@ -14,31 +14,27 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
 
 // Config holds what every watcher needs.
 type Config struct {
-	Home   confine.Dir
+	Tables *ledger.Tables
 	Submit func(ctx context.Context, message []byte) error // passes an event to the analysis
 	Log    *slog.Logger
 }
 
-// WatchCluster raises the alerts of a master until ctx ends. lease is nil on a fixed master.
-func WatchCluster(
-	ctx context.Context, cfg Config, lease ledger.Lease,
-	takeover Takeover, round func(context.Context) health.Assessment,
-) error {
-	w := watcher{Config: cfg, table: ledger.Alarms, lease: lease, news: takeover.events()}
+// WatchCluster raises the alerts of a master until ctx ends.
+func WatchCluster(ctx context.Context, cfg Config, takeover Takeover, round func(context.Context) health.Assessment) error {
+	w := watcher{Config: cfg, store: cfg.Tables.Store(Table), news: takeover.events()}
 	return w.run(ctx, func() view { return takeover.view(round(ctx)) })
 }
 
 // WatchNode raises a node's own alerts until ctx ends. It runs on a master too, which may
 // have to end the alerts that it raised as a worker.
 func WatchNode(ctx context.Context, cfg Config, round func(context.Context) (health.Assessment, health.Duty)) error {
-	w := watcher{Config: cfg, table: ledger.OwnAlarms}
+	w := watcher{Config: cfg, store: cfg.Tables.Store(OwnTable)}
 	return w.run(ctx, func() view { return ownView(round(ctx)) })
 }
 
@@ -46,8 +42,7 @@ func WatchNode(ctx context.Context, cfg Config, round func(context.Context) (hea
 // that neither a restart nor a new master repeats an alert or misses an end.
 type watcher struct {
 	Config
-	table ledger.Table
-	lease ledger.Lease
+	store *ledger.Store
 	news  []event.Health // events without an end that aren't submitted yet
 
 	failures logging.Recurring
@@ -57,17 +52,18 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 	if !lifecycle.WaitTick(ctx, health.RoundInterval) { // leave the disk to a master that has just taken over
 		return nil
 	}
-	store, err := ledger.OpenStore(ctx, w.Home, w.table, w.lease) // the store works after an error too
-	w.warn(ctx, err)
-	b, err := openBook(store.All())
-	w.warn(ctx, err)
-
-	commit := func(changes map[string][]byte) error { return store.Commit(ctx, changes) }
+	b := newBook()
+	commit := func(changes ledger.Records) error { return w.store.Commit(ctx, changes) }
+	isLoaded := false
 	for {
+		if !isLoaded { // while the table is unreadable, the book works from memory
+			stored, err := w.store.Load(ctx)
+			isLoaded = err == nil
+			b.add(stored)
+		}
 		err := w.announce(ctx, b, assess())
 		w.warn(ctx, err)
-		err = b.save(commit)
-		w.warn(ctx, err)
+		_ = b.save(commit) // the store raises a condition, and the next round tries again
 		if !lifecycle.WaitTick(ctx, health.RoundInterval) {
 			return nil
 		}

@@ -23,6 +23,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
 )
 
 var (
@@ -79,7 +80,7 @@ func (w *world) restart(takeover Takeover) {
 	w.stop()
 	home, err := confine.Open(w.dir)
 	check.Must(w.t, err)
-	cfg := Config{Home: home, Log: slog.New(slog.DiscardHandler), Submit: func(_ context.Context, message []byte) error {
+	cfg := Config{Tables: ledgertest.Master(home, nil), Log: slog.New(slog.DiscardHandler), Submit: func(_ context.Context, message []byte) error {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.refusal == nil {
@@ -90,7 +91,7 @@ func (w *world) restart(takeover Takeover) {
 	ctx, cancel := context.WithCancel(w.t.Context())
 	done := make(chan error)
 	go func() {
-		done <- WatchCluster(ctx, cfg, nil, takeover, func(context.Context) health.Assessment {
+		done <- WatchCluster(ctx, cfg, takeover, func(context.Context) health.Assessment {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			return health.Assess(w.reports)
@@ -133,7 +134,7 @@ func TestWatch_LostNode(t *testing.T) {
 		w.pass(time.Hour).expect() // this master doesn't know the node
 		w.pass(4*time.Second, node("w")).expect("ended critical node-down w")
 		w.pass(2*flapMemory, node("w")).expect()
-		if _, err := os.Stat(filepath.Join(w.dir, ledger.StorePath(ledger.Alarms))); err == nil {
+		if _, err := os.Stat(filepath.Join(w.dir, Table.Path())); err == nil {
 			t.Error("the record stays")
 		}
 	})
@@ -207,7 +208,7 @@ func TestWatch_BoundsOneNode(t *testing.T) {
 
 func TestWatch_SurvivesFailures(t *testing.T) {
 	inWorld(t, func(w *world) {
-		check.Must(t, os.WriteFile(filepath.Join(w.dir, ledger.StorePath(ledger.Alarms)), []byte("damaged"), 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(w.dir, Table.Path()), []byte("damaged"), 0o600))
 		w.refusal = errors.New("the spool is full")
 		w.pass(time.Minute, killed).expect()
 		w.refusal = nil
@@ -257,7 +258,10 @@ func FuzzOpenBook(f *testing.F) {
 	f.Add([]byte(`{"name":"node-down","nodes":["w"],"severity":"note","since":"2026-01-01T00:00:00Z","repeats":2}`))
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		const key = "w node-down"
-		b, _ := openBook(map[string][]byte{key: stored})
+		b := newBook()
+		if Table.Check(key, stored) == nil {
+			b.add(ledger.Records{key: stored})
+		}
 		v := view{Assessment: health.Assess([]health.Report{killed})}
 		for i := range int64(5) {
 			check.Must(t, b.update(time.Unix(2*i, 0), v, func(event.Health) error { return nil }))

@@ -70,8 +70,8 @@ type Entry struct {
 
 // Handle answers Command. When it returns, all nodes that the report doesn't name have the change.
 func (m *Master) Handle(ctx context.Context, r Request) (report Report, err error) {
-	if m.damage != nil {
-		return report, m.damage
+	if err := m.load(ctx); err != nil {
+		return report, fmt.Errorf("%w; 'testudo status' says what to do", err)
 	}
 	switch r.Op {
 	case OpList:

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/statefile"
+	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 	"testudo/internal/testkit/pairtest"
@@ -26,8 +26,9 @@ import (
 type testNode struct {
 	Node
 	*Master
-	t   *testing.T
-	dir string
+	worker *Worker
+	t      *testing.T
+	home   confine.Dir
 }
 
 // newNode starts a node whose table has this text, or no file for nil.
@@ -38,16 +39,18 @@ func newNode(t *testing.T, text []byte) *testNode {
 	check.Must(t, err)
 	t.Cleanup(func() { root.Close() })
 	if text != nil {
-		check.Must(t, statefile.Write(root, file, text))
+		check.Must(t, root.WriteFile(Tokens.Path(), text, 0o600))
 	}
 	counts := func() map[string]httpinput.Counts { return map[string]httpinput.Counts{"a": {Events: 1}} }
-	return &testNode{Node: Node{Open(root, nil), counts, slog.New(slog.DiscardHandler)}, t: t, dir: dir}
+	node := Node{NewTable(), counts, slog.New(slog.DiscardHandler)}
+	worker := NewWorker(t.Context(), node, ledger.NewTables(ledger.Config{Home: root}))
+	return &testNode{Node: node, worker: worker, t: t, home: root}
 }
 
 func (n *testNode) lead(lease ledger.Lease) *testNode {
 	m, err := NewMaster(n.t.Context(), MasterConfig{
 		Node:    n.Node,
-		Lease:   lease,
+		Tables:  ledgertest.Master(n.home, lease),
 		Cluster: &fanout.Cluster{Self: "m", Expected: func() []string { return []string{"m", "w"} }},
 	})
 	check.Must(n.t, err)
@@ -63,7 +66,7 @@ func (n *testNode) connect(w *testNode) (stop func()) {
 		e.SetIdentity(&identity.Peer{Name: "w", Role: identity.Worker})
 		e.StartsEarly = true
 		pairtest.Of(n.cfg.Cluster.Offer, n.Offer)(e)
-	}, pairtest.Of(Worker(w.Node).Offer))
+	}, pairtest.Of(w.worker.Offer))
 	synctest.Wait()
 	return func() {
 		disconnect()
@@ -86,7 +89,7 @@ func (n *testNode) want(secret string, want error) {
 }
 
 func (n *testNode) text() []byte {
-	text, err := os.ReadFile(filepath.Join(n.dir, layout.Senders))
+	text, err := n.home.ReadFile(Tokens.Path())
 	check.Must(n.t, err)
 	return text
 }
@@ -130,7 +133,11 @@ func TestRestore_KeepsRemovals(t *testing.T) {
 		newer := m.do(OpAdd, "c").Token
 		stop()
 
-		sameDisk := newNode(t, Restored(m.dir, backup))
+		archived, err := Tokens.Format.Decode(backup)
+		merged, _ := removalWins(ledger.Restore{Present: m.store.All(), Backup: archived})
+		restored, encodeErr := Tokens.Encode(merged)
+		check.Must(t, err, encodeErr)
+		sameDisk := newNode(t, restored)
 		sameDisk.want(removed, httpinput.ErrToken)
 		sameDisk.want(newer, nil)
 
@@ -167,6 +174,10 @@ func TestMaster_DamageDoesNotSpread(t *testing.T) {
 		if _, err := damaged.Handle(context.Background(), Request{Op: OpList}); err == nil || string(damaged.text()) != "{" {
 			t.Errorf("got %v and the file %s", err, damaged.text())
 		}
+
+		check.Must(t, damaged.home.WriteFile(Tokens.Path(), w.text(), 0o600))
+		damaged.do(OpList, "")
+		damaged.want(secret, nil)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -18,21 +19,23 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// retryTime is the pause after a copy of the table couldn't be updated.
+// retryTime is the pause after a worker's copy of the table couldn't be updated.
 const retryTime = 5 * time.Second
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
 	Node
 	Cluster *fanout.Cluster
-	Lease   ledger.Lease // nil on a fixed master
+	Tables  *ledger.Tables
 }
 
 // Master is the master's end of the exchange.
 type Master struct {
-	cfg    MasterConfig
-	links  fanout.Peers[link]
-	damage error // why a fixed master has no tokens; it then leaves its workers' copies alone
+	cfg   MasterConfig
+	links fanout.Peers[link]
+	store *ledger.Store
+	// loaded is closed once the master has its tokens. Until then it leaves its workers' copies alone.
+	loaded chan struct{}
 }
 
 // link is the connection to one worker.
@@ -41,109 +44,86 @@ type link struct {
 	sending sync.Mutex // keeps an older table from overtaking a newer one
 }
 
-// NewMaster returns a Master. An elected one first merges the ledger and its own copy.
+// NewMaster returns a Master. The node must start even if the table is unreadable; the commands for
+// senders then report that.
 func NewMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
-	m := &Master{cfg: cfg}
-	if own, _ := cfg.Table.current(); cfg.Lease == nil && own == nil && cfg.Table.failure != nil {
-		m.damage = fmt.Errorf("%w. %s", cfg.Table.failure, repairAdvice)
-		return m, nil //nolint:nilerr // the node must start; the commands for senders report the damage
-	}
-	err := m.change(ctx, func(all tokens) error {
-		lacksReceipt := func(t token) bool { return t.Receipt == "" } // on a promoted worker
-		for hash, t := range all.where(lacksReceipt) {
-			t.Receipt = rand.Text()
-			all[hash] = t
-		}
-		return nil
-	})
-	if err != nil {
+	m := &Master{cfg: cfg, store: cfg.Tables.Store(Tokens), loaded: make(chan struct{})}
+	if err := m.load(ctx); err != nil && !errors.Is(err, ledger.ErrUnreadable) {
 		return nil, fmt.Errorf("take over the senders' tokens: %w", err)
 	}
 	return m, nil
 }
 
-// Run answers this node's questions about unknown tokens until ctx ends. It also repeats a failed
-// save of an elected master's copy.
+// load takes over the stored tokens, unless it has done so.
+func (m *Master) load(ctx context.Context) error {
+	m.cfg.Table.writing.Lock()
+	defer m.cfg.Table.writing.Unlock()
+	if wakeup.IsClosed(m.loaded) {
+		return nil
+	}
+	if _, err := m.store.Load(ctx); err != nil {
+		return err
+	}
+	if err := m.commit(ctx, addReceipts); err != nil {
+		return err
+	}
+	close(m.loaded)
+	return nil
+}
+
+// addReceipts completes the tokens of a promoted worker.
+func addReceipts(all tokens) error {
+	for hash, t := range all.where(func(t token) bool { return t.Receipt == "" }) {
+		t.Receipt = rand.Text()
+		all[hash] = t
+	}
+	return nil
+}
+
+// Run answers this node's questions about unknown tokens until ctx ends. It also takes over a table
+// that has been repaired.
 func (m *Master) Run(ctx context.Context) error {
 	var tasks sync.WaitGroup
 	defer tasks.Wait()
-	t := m.cfg.Table
-	tasks.Go(func() { t.consult(ctx, m.isWrong) })
-	for m.damage == nil && lifecycle.WaitTick(ctx, retryTime) {
-		t.writing.Lock()
-		if t.failure != nil {
-			own, _ := t.current()
-			_ = t.follow(own) // it raises a condition
+	tasks.Go(func() { m.cfg.Table.consult(ctx, m.isWrong) })
+	for wakeup.Wait(ctx, m.store.Opened()) && m.load(ctx) != nil {
+		if !lifecycle.Sleep(ctx, retryTime) {
+			break
 		}
-		t.writing.Unlock()
 	}
 	return nil
 }
 
 // isWrong implements judge. A deposed master could lack a new token, so it confirms its term.
 func (m *Master) isWrong(ctx context.Context, hash string) bool {
-	all, _ := m.cfg.Table.current()
-	if _, isKnown := all[hash]; isKnown || m.damage != nil {
+	if !wakeup.IsClosed(m.loaded) {
 		return false
 	}
-	return m.cfg.Lease == nil || m.cfg.Lease.Commit(ctx) == nil
+	all, _ := m.cfg.Table.current()
+	_, isKnown := all[hash]
+	return !isKnown && m.store.Confirm(ctx) == nil
 }
 
 // change lets edit modify a copy of the tokens, and stores the result.
 func (m *Master) change(ctx context.Context, edit func(tokens) error) error {
-	t := m.cfg.Table
-	t.writing.Lock()
-	defer t.writing.Unlock()
-	own, _ := t.current()
-	committed := m.committed()
-	next := committed.merged(own)
+	m.cfg.Table.writing.Lock()
+	defer m.cfg.Table.writing.Unlock()
+	return m.commit(ctx, edit)
+}
+
+// commit is like change, for a caller that holds the table's lock.
+func (m *Master) commit(ctx context.Context, edit func(tokens) error) error {
+	stored := m.store.All()
+	own, _ := m.cfg.Table.current() // it may have removals that the node couldn't save as a worker
+	next := decodeTokens(stored).merged(own)
 	if err := edit(next); err != nil {
 		return err
 	}
-	if m.cfg.Lease == nil {
-		if err := t.save(next); err != nil {
-			return err
-		}
-		t.set(next)
-		return nil
+	if err := m.store.Commit(ctx, stored.ChangesTo(next.encode())); err != nil {
+		return err
 	}
-	if changes := difference(committed, next); len(changes) > 0 {
-		if err := m.cfg.Lease.Commit(ctx, changes...); err != nil {
-			return err
-		}
-	}
-	_ = t.follow(next) // the ledger has the change, and Run repeats a failed save
+	m.cfg.Table.set(next)
 	return nil
-}
-
-// committed returns the tokens in the ledger, or none on a fixed master.
-func (m *Master) committed() tokens {
-	all := tokens{}
-	if m.cfg.Lease == nil {
-		return all
-	}
-	for r := range m.cfg.Lease.All(ledger.Senders) {
-		var t token
-		if json.Unmarshal(r.Value, &t) == nil {
-			all[r.Key] = t
-		}
-	}
-	return all
-}
-
-func difference(old, next tokens) (changes []ledger.Change) {
-	for hash, t := range next {
-		if t != old[hash] {
-			value, _ := json.Marshal(t) // can't fail
-			changes = append(changes, ledger.Put(ledger.Senders, hash, value))
-		}
-	}
-	for hash := range old {
-		if _, isKept := next[hash]; !isKept {
-			changes = append(changes, ledger.Delete(ledger.Senders, hash))
-		}
-	}
-	return changes
 }
 
 // Offer implements member.Exchange.
@@ -158,7 +138,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		l := &link{session: s}
 		remove := m.links.Add(s.Name(), l)
 		defer remove()
-		if s.WaitPeerHas(ctx, feature) && m.damage == nil {
+		if s.WaitPeerHas(ctx, feature) && wakeup.Wait(ctx, m.loaded) {
 			m.keepInSync(ctx, l)
 		}
 		<-ctx.Done()

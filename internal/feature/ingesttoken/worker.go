@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/ledger"
 )
 
 const (
@@ -31,10 +32,23 @@ type Node struct {
 }
 
 // Worker is a worker's end of the exchange.
-type Worker Node
+type Worker struct {
+	Node
+	store *ledger.Store
+}
+
+// NewWorker returns a Worker. If this is the node's first role, it loads the node's copy.
+func NewWorker(ctx context.Context, node Node, tables *ledger.Tables) *Worker {
+	w := &Worker{Node: node, store: tables.Store(Tokens)}
+	stored, _ := w.store.Load(ctx) // the master replaces an unreadable copy
+	if own, _ := w.Table.current(); own == nil {
+		w.Table.set(decodeTokens(stored))
+	}
+	return w
+}
 
 // Offer implements member.Exchange.
-func (w Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
 	mux.HandleLate(cmdTokens, session.InBackground(1, maxMessage, w.receive))
 	return func(ctx context.Context) {
@@ -49,7 +63,7 @@ func (w Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context
 }
 
 // receive replaces the worker's tokens with the master's, but keeps the removals that it knows.
-func (w Worker) receive(_ context.Context, payload []byte) ([]byte, error) {
+func (w *Worker) receive(ctx context.Context, payload []byte) ([]byte, error) {
 	var masters tokens
 	if err := json.Unmarshal(payload, &masters); err != nil {
 		return nil, err
@@ -68,8 +82,7 @@ func (w Worker) receive(_ context.Context, payload []byte) ([]byte, error) {
 		}
 	}
 	next := masters.merged(own.removed())
-	if err := w.Table.follow(next); err != nil {
-		state.Unsaved = true
-	}
+	w.Table.set(next) // even if it can't save them
+	state.Unsaved = w.store.Follow(ctx, next.encode()) != nil
 	return json.Marshal(state)
 }

@@ -32,15 +32,25 @@ var condHeld = status.Declaration{
 	Title:    "Some mounted files aren't in force",
 }
 
+// Table has a key for each synchronised file that came from a mount, so that any later master
+// deletes the file once it is gone there.
+var Table = &ledger.Declaration{
+	Name:         "mounted",
+	Holds:        "the list of synchronised files that came from a mounted directory",
+	Storage:      ledger.MasterTable,
+	OnRestore:    ledger.GoBack,
+	IfUnreadable: ledger.SetAside,
+	IfLost:       "A file that has left a mounted directory in the meantime may stay in the cluster.",
+	Check:        func(string, []byte) error { return nil }, // only the keys count
+}
+
 // Mirror keeps the master's files equal to the mounted ones.
 type Mirror struct {
 	Dirs    Dirs
 	History *confighistory.History
-	// Taken is the table ledger.Mounted. It lists the synchronised files that came from a mount,
-	// so that any later master deletes them once they are gone there.
-	Taken  *ledger.Store
-	Health *status.Board
-	Log    *slog.Logger
+	Tables  *ledger.Tables
+	Health  *status.Board
+	Log     *slog.Logger
 }
 
 // Run compares the files every second, until ctx ends. It takes a change over once two reads
@@ -109,7 +119,12 @@ func (m *Mirror) takeOver(ctx context.Context, files Files) error {
 }
 
 func (m *Mirror) takeOverSynchronised(ctx context.Context, files Files) error {
-	taken, wanted, changes := m.Taken.All(), confighistory.Edits{}, map[string][]byte{}
+	store := m.Tables.Store(Table)
+	taken, err := store.Load(ctx)
+	if err != nil {
+		return err
+	}
+	wanted, changes := confighistory.Edits{}, ledger.Records{}
 	for file := range taken {
 		if files[file] == nil {
 			wanted[file], changes[file] = nil, nil
@@ -125,9 +140,9 @@ func (m *Mirror) takeOverSynchronised(ctx context.Context, files Files) error {
 		}
 	}
 	// Record afterwards, or withdrawing a refused file would delete the cluster's file of that name.
-	err := m.History.Mirror(ctx, confighistory.FilesSource, wanted)
+	err = m.History.Mirror(ctx, confighistory.FilesSource, wanted)
 	if err != nil && !errors.Is(err, confighistory.ErrNoEffect) || len(changes) == 0 {
 		return err
 	}
-	return cmp.Or(m.Taken.Commit(ctx, changes), err)
+	return cmp.Or(store.Commit(ctx, changes), err)
 }

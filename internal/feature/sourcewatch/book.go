@@ -2,7 +2,6 @@ package sourcewatch
 
 import (
 	"encoding/json"
-	"fmt"
 	"time"
 
 	"testudo/internal/analysis/event"
@@ -10,6 +9,7 @@ import (
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 )
 
 const (
@@ -34,24 +34,19 @@ type book struct {
 }
 
 // openBook returns a book with the stored records. It skips the damaged ones, and reports one of them.
-func openBook(set config.SourceSettings, stored map[string][]byte) (b *book, err error) {
-	b = &book{
+func openBook(set config.SourceSettings, stored ledger.Records) *book {
+	b := &book{
 		set:     set,
 		records: map[string]*record{},
 		saved:   map[string]record{},
 		quota:   source.Quota{},
 		full:    map[source.Sender]bool{},
 	}
-	for id, value := range stored {
-		var r record
-		if json.Unmarshal(value, &r) == nil && r.IsValid() {
-			b.insert(id, &r)
-		} else {
-			err = fmt.Errorf("the record of source %.20q is damaged", id)
-		}
+	for id, r := range ledger.DecodeJSON[record](stored) {
 		b.saved[id] = r
+		b.insert(id, &r)
 	}
-	return b, err
+	return b
 }
 
 func (b *book) insert(id string, r *record) {
@@ -192,11 +187,11 @@ func (b *book) unsaved() map[string]*record {
 }
 
 // save passes changed records to commit, and puts them into the book if that succeeds.
-func (b *book) save(changed map[string]*record, commit func(map[string][]byte) error) error {
+func (b *book) save(changed map[string]*record, commit func(ledger.Records) error) error {
 	if len(changed) == 0 {
 		return nil
 	}
-	values := map[string][]byte{}
+	values := ledger.Records{}
 	for id, r := range changed {
 		values[id] = nil
 		if r != nil {

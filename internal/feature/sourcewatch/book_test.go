@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 )
 
@@ -47,9 +48,10 @@ func newCluster(t *testing.T) *cluster {
 
 // restart keeps only the stored records.
 func (c *cluster) restart() {
-	var err error
-	c.book, err = openBook(config.SourceSettings{LearnTime: day, SilenceTime: 15 * time.Minute}, c.stored)
-	check.Must(c.t, err)
+	for id, value := range c.stored {
+		check.Must(c.t, Table.Check(id, value))
+	}
+	c.book = openBook(config.SourceSettings{LearnTime: day, SilenceTime: 15 * time.Minute}, c.stored)
 	c.lasts = map[string]map[source.Source]time.Time{"a": {}, "b": {}}
 }
 
@@ -85,7 +87,7 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 		}
 		c.book.admit(in.census, c.now)
 		check.Must(c.t, c.book.update(in))
-		check.Must(c.t, c.book.save(c.book.unsaved(), func(values map[string][]byte) error {
+		check.Must(c.t, c.book.save(c.book.unsaved(), func(values ledger.Records) error {
 			maps.Copy(c.stored, values)
 			return nil
 		}))

@@ -21,7 +21,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -61,8 +60,7 @@ type Agents interface {
 type Master struct {
 	Node
 	Settings config.SourceSettings
-	Home     confine.Dir
-	Lease    ledger.Lease // nil on a fixed master
+	Tables   *ledger.Tables
 	Cluster  *fanout.Cluster
 	Agents   Agents
 	IsFormer func(agent.ID, agent.NameHash) bool // the id has passed to an agent with another name
@@ -73,9 +71,9 @@ type Master struct {
 	failures logging.Recurring
 	asking   sync.Mutex // one user's question at a time, because each holds the tables of all nodes
 
-	mu    sync.Mutex
-	store *ledger.Store // nil until lock has opened it
-	book  *book
+	mu       sync.Mutex
+	book     *book // nil until the first lock
+	isLoaded bool  // the book has the stored records
 }
 
 // Offer implements member.Exchange.
@@ -88,17 +86,15 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 func (m *Master) census(ctx context.Context) *census { return takeCensus(ctx, m.Cluster, m.answer) }
 
 // lock locks m.mu, and adds a census to the book. The first call opens the book, so that a takeover
-// doesn't wait for that.
+// doesn't wait for that. While the table is unreadable, the book works from memory.
 func (m *Master) lock(ctx context.Context, c *census) {
 	m.mu.Lock()
-	if m.store == nil {
-		var err error
-		// The store works after an error too.
-		m.store, err = ledger.OpenStore(context.WithoutCancel(ctx), m.Home, ledger.Sources, m.Lease)
-		m.warn(ctx, err)
-		m.store.SaveChangesSeparately()
-		m.book, err = openBook(m.Settings, m.store.All())
-		m.warn(ctx, err)
+	if !m.isLoaded {
+		stored, err := m.Tables.Store(Table).Load(context.WithoutCancel(ctx))
+		m.isLoaded = err == nil
+		if m.isLoaded || m.book == nil {
+			m.book = openBook(m.Settings, stored)
+		}
 	}
 	m.book.admit(c, time.Now())
 }
@@ -182,7 +178,7 @@ func (m *Master) submit(ctx context.Context, e event.Health) error {
 }
 
 func (m *Master) save(ctx context.Context, changed map[string]*record) error {
-	return m.book.save(changed, func(values map[string][]byte) error { return m.store.Commit(ctx, values) })
+	return m.book.save(changed, func(values ledger.Records) error { return m.Tables.Store(Table).Commit(ctx, values) })
 }
 
 // Handle answers Command. The answer to an Acceptance lists the sources that it has changed.

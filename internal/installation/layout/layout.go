@@ -82,9 +82,8 @@ const (
 	UpgradesDir       = "queue/tasks/testudo-upgrades"        // agents' packages; exists only while there are jobs
 	SentReports       = "queue/db/testudo-reports.json"       // the last day that each recipient of each report has got
 	ClusterOutline    = "queue/db/testudo-outline.json"       // on a worker: the other nodes, and the gaps in their alerts
-	Senders           = DatabaseDir + "/testudo-senders.json" // the hashed tokens of the HTTP input
 	AgentNames        = "queue/db/testudo-names.json"         // the names that renamed agents have had
-	InboxRestore      = "queue/db/testudo-inbox-restore.json" // the period whose changes of the inbox a restore has undone
+	InboxRestore      = "queue/db/testudo-inbox-restore.json" // left by 0.4: the period whose changes of the inbox a restore has undone
 	LastRestore       = "queue/db/testudo-restore.json"       // when the home was restored on a new disk, and from which backup
 	DailyBackup       = "queue/db/testudo-backups.json"       // this node's last daily backup
 	RetentionNotices  = "queue/db/testudo-retention.json"     // announced times of deletion, which a restart must not move

@@ -67,19 +67,9 @@ var rows = []Row{
 	{SavedVersion, Archived, ToNode},
 	{Drain, LeftOut, ToNode},
 	{Readiness, LeftOut, ToNode}, // a restore must not undo a revocation
-	{TableFile("identity"), Archived, ToNode},
-	{TableFile("shared-key"), Archived, ToNode},
-	{TableFile("holdings") + "*", Archived, ToNode},
-	{TableFile("sources") + "*", Archived, ToNode},
-	{TableFile("inbox") + "*", Archived, ToNode},
 	{ClusterOutline, Archived, ToNode},
-	{Senders, Archived, ToNode},
 	{InboxRestore, LeftOut, ToNode},
 	{LastRestore, LeftOut, ToNode},
-	{TableFile("alarms"), LeftOut, ToNode}, // they describe the running cluster, not the archived one
-	{TableFile("own-alarms"), LeftOut, ToNode},
-	{TableFile("drops") + "*", LeftOut, ToNode},
-	{TableFile("own-drops") + "*", LeftOut, ToNode},
 
 	// Synchronised files and settings.
 	{AcceptedFiles, Archived, ToNode},
@@ -90,8 +80,6 @@ var rows = []Row{
 	{ReleasedDir, Archived, TreeToNode},
 	{Removals, Archived, TreeToNode},
 	{HistoryDir, Archived, TreeToNode},
-	{TableFile("history") + "*", Archived, ToNode},
-	{TableFile("mounted"), Archived, ToNode},
 	{SettingsState, Archived, ToNode},
 	{SettingsJournal, Archived, ToNode},
 	{LastGoodSettings, Archived, ToNode},
@@ -162,6 +150,11 @@ var rows = []Row{
 	{"queue/indexer", LeftOut, Stays},
 	{"queue/fim", LeftOut, Stays},
 	{"queue/syscollector", LeftOut, Stays},
+
+	// The small tables, whose declarations decide what a restore does. These rows come last, because
+	// their patterns match other files too.
+	{DamagedTableFiles, LeftOut, ToNode},
+	{TableFiles, Archived, ToNode},
 }
 
 // Rows returns all rows.
@@ -179,5 +172,12 @@ func Find(name string) (row Row, found bool) {
 	return Row{}, false
 }
 
-// TableFile returns the file in which a master keeps a small table of the ledger.
+// The files of all small tables; see ledger.Declaration.
+const (
+	TableFiles        = DatabaseDir + "/testudo-*.json*"
+	DamagedTableFiles = TableFiles + DamagedInfix + "*"
+	DamagedInfix      = ".damaged-" // between the name of a file that was set aside, and the time
+)
+
+// TableFile returns the file of a small table.
 func TableFile(table string) string { return DatabaseDir + "/testudo-" + table + ".json" }

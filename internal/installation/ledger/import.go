@@ -5,6 +5,9 @@ import (
 	"fmt"
 )
 
+// imported has a key for each table that Import has filled.
+const imported Table = "imported"
+
 // importBytes is the size at which Import commits a batch of records and starts the next.
 const importBytes = 1 << 20
 
@@ -21,6 +24,9 @@ func IsImported(l Lease, table Table) bool {
 func Reimport(table Table) Change {
 	return Delete(imported, string(table))
 }
+
+// MarkImported returns the change that makes IsImported true.
+func MarkImported(table Table) Change { return Put(imported, string(table), nil) }
 
 // Import replaces the content of a table with records, using several commits if necessary.
 // It also deletes the records left by an interrupted import.
@@ -50,7 +56,7 @@ func Import(ctx context.Context, l Lease, table Table, records []Record) (err er
 			break
 		}
 	}
-	if err != nil || !add(Put(imported, string(table), nil)) {
+	if err != nil || !add(MarkImported(table)) {
 		return fmt.Errorf("import table %s: %w", table, err)
 	}
 	return nil

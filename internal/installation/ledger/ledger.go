@@ -4,6 +4,9 @@
 // Each table has one owner, such as the key store. The owner validates a change against its
 // own copy, commits it to the ledger, and only then writes its files and answers. A new
 // master first rewrites its files from the ledger (docs/internals/masters.md).
+//
+// A Declaration says what a restore, a promotion and an unreadable file do to a table. A small table
+// needs no more than that and a Store, which works on a fixed master too.
 package ledger
 
 import (
@@ -18,28 +21,16 @@ import (
 // Table names a set of records.
 type Table string
 
-// The tables. Their owners define the keys and values.
+// The tables that several packages use. Like all others, each has a Declaration beside its owner,
+// which defines the keys and values.
 const (
-	Keys      Table = "keys"       // agents' keys; owned by package keystore
-	Groups    Table = "groups"     // the groups that exist; package agentdb
-	Members   Table = "members"    // the groups of each agent; package agentdb
-	Files     Table = "files"      // the synchronised files except client.keys; package filesync
-	Security  Table = "security"   // users, roles, policies, revocations and signing keys; package userdb
-	Cluster   Table = "cluster"    // the version that the master presents, and the installation's UUID; packages node and managerapi
-	Identity  Table = "identity"   // the certificate authority, invitations and the nodes' certificates; package authority
-	Settings  Table = "settings"   // the settings that follow the master, and ruleset/; package settings
-	SharedKey Table = "shared-key" // the cluster's keys and the nodes that use them; package sharedkey
-	Mounted   Table = "mounted"    // the synchronised files that came from a mounted directory; package mounted
-	Holdings  Table = "holdings"   // which node has, or has lost, the alerts of which period; package alertcoverage
-	Senders   Table = "senders"    // the hashed tokens of the HTTP input; package ingesttoken
-	Sources   Table = "sources"    // which sources of logs are steady, silent or accepted; package sourcewatch
-	Inbox     Table = "inbox"      // who has taken, closed or commented on which alerts; package inbox
-	Alarms    Table = "alarms"     // the problems that the master has announced with an alert; package healthalert
-	Silences  Table = "silences"   // the latest alerts about silent agents; package monitor
-	OwnAlarms Table = "own-alarms" // the same for a node without a master; never replicated
-	Drops     Table = "drops"      // agents' dropped log lines that an alert has announced; package drops
-	OwnDrops  Table = "own-drops"  // the same for a worker whose master keeps no such table; never replicated
-	imported  Table = "imported"   // the tables that Import has filled
+	Keys     Table = "keys"
+	Groups   Table = "groups"
+	Members  Table = "members"
+	Files    Table = "files"
+	Security Table = "security"
+	Cluster  Table = "cluster"
+	Settings Table = "settings"
 )
 
 // Record is one entry of a table. Nobody may modify Value after a commit or a lookup.

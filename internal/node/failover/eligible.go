@@ -14,10 +14,11 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -77,7 +78,7 @@ func (c *Controller) electionAddress() (string, error) {
 		return cmp.Or(address, saved[i].Address), nil
 	}
 	if own, _ := c.cfg.Identity.Identity(); c.fixedMaster.Load() && self.Role.Votes() && len(own.Trust.Voters) > 1 {
-		if _, err := os.Lstat(c.path(ledger.StorePath(ledger.Identity))); err != nil {
+		if _, err := os.Lstat(c.path(authority.Table.Path())); err != nil {
 			return "", fmt.Errorf("this node was one of several masters, and has lost its state; set <node_type> to worker and <node> to another master in %s, "+
 				"start it, and run 'testudo ctl masters add %s' on the master", config.ConfPath, c.name())
 		}
@@ -149,7 +150,7 @@ func (c *Controller) startElection(ctx context.Context, address string, others [
 	}
 	e, err := openElection(ctx, port, replica.Config{
 		Dir: c.path(layout.MastersDir), Cluster: cfg.Cluster.Name, Name: c.name(), Address: address,
-		Seeds: seeds, MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout, Amend: amendRestored,
+		Seeds: seeds, MayFound: mayFound, Timeout: cfg.Testudo.Limits.ElectionTimeout, Declared: statetables.All(),
 		Log: c.cfg.Log, Metrics: c.cfg.Metrics, Health: c.cfg.Health, Readiness: c.readiness, Feed: &c.feed,
 	}, c.announce)
 	if err != nil {

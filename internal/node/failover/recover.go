@@ -8,14 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"testudo/internal/api/access/userdb"
-	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/election/replica"
-	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/owned"
@@ -101,18 +97,4 @@ func (c *Controller) restore(ctx context.Context, own *replica.Replica, path str
 	}
 	_, err = waitMaster(ctx, own, "")
 	return err
-}
-
-// amendRestored ends the login tokens and invitations of a backup, which lacks later revocations.
-// It also notes the gap in the inbox.
-func amendRestored(c ledger.Change) ledger.Change {
-	switch {
-	case c.Table == ledger.Security && userdb.IsSigningKey(c.Key):
-		return ledger.Delete(c.Table, c.Key)
-	case c.Table == ledger.Inbox:
-		c.Value = inbox.Restored(c.Key, c.Value)
-	case c.Table == ledger.Identity:
-		c.Value = authority.Withdrawn(c.Key, c.Value)
-	}
-	return c
 }

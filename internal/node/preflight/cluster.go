@@ -5,14 +5,18 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/feature/haproxy"
+	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/wazuhversion"
 )
 
@@ -38,6 +42,29 @@ func (c *check) identity() {
 		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the master will refuse this node, because it has joined as %s; set <node_name> to that, or %s", self.Name, identity.ComeBack))
 	case !self.Role.Votes() && time.Now().After(self.Expires):
 		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the node's certificate expired on %s; to bring the node back, %s", self.Expires.UTC().Format(time.DateOnly), identity.ComeBack))
+	}
+}
+
+// tables checks that a fixed master can read its small tables. A running node reports them itself.
+func (c *check) tables() {
+	if c.running || c.cfg.Cluster.Role != config.Master || hasElectionState(c.cfg) {
+		return
+	}
+	root, err := home.Open(c.cfg.Home)
+	if err != nil {
+		return // check.files reports it
+	}
+	defer root.Close()
+	for _, d := range statetables.All().Where((*ledger.Declaration).HasFile) {
+		_, err := d.Read(ledger.ReaderOf(root))
+		if err == nil || errors.Is(err, fs.ErrPermission) && c.willBeChowned(d.Path()) {
+			continue
+		}
+		severity := config.SeverityWarning
+		if d.IfUnreadable == ledger.RefuseToStart {
+			severity = config.SeverityError
+		}
+		c.add(severity, "", d.Path(), fmt.Sprintf("can't read %s: %v. %s", d.Holds, err, strings.TrimSuffix(d.Remedy(err), ".")))
 	}
 }
 

@@ -37,6 +37,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.enrolment()
 		c.syslogCertificates()
 		c.identity()
+		c.tables()
 		c.masters()
 		c.version()
 		c.haproxy()

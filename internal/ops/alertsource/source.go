@@ -78,7 +78,7 @@ func (s *Source) fromFiles(ctx context.Context, r alertsearch.Request, whyAlone 
 	var losses []alertapi.Loss
 	if !cluster.Present || cluster.Disabled {
 		whyAlone = ""
-		losses = alertcoverage.Stored(ctx, s.node.Where)
+		losses = alertcoverage.Stored(s.node.Where)
 		if err := s.bucket.Use(bucketout.SettingsOf(s.cfg)); err != nil {
 			return nil, err
 		}

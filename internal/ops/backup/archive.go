@@ -14,6 +14,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"strings"
@@ -21,7 +22,6 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/lifecycle"
 )
@@ -37,7 +37,7 @@ const (
 	format      = 1
 	maxManifest = 64 << 10
 	maxKeys     = 256 << 20
-	maxTexts    = 64 << 20 // of all files that Contents.Text returns
+	maxTexts    = 256 << 20 // of all files that Contents.Text returns
 )
 
 // errForeign is returned for a file that doesn't begin like an archive of this package.
@@ -155,7 +155,7 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 		if isStateToCompare(name) {
 			room -= h.Size
 			if room < 0 {
-				return fmt.Errorf("its positions and checksum files have more than %d MiB", maxTexts>>20)
+				return fmt.Errorf("its tables, positions and checksum files have more than %d MiB", maxTexts>>20)
 			}
 			data = io.TeeReader(data, &text)
 		}
@@ -184,21 +184,21 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 }
 
 func isStateToCompare(name string) bool {
-	switch name {
-	case layout.KeysMark, layout.Senders, ledger.StorePath(ledger.Identity):
-		return true
-	}
-	return daymerge.NeedsText(name)
+	isTable, _ := path.Match(layout.TableFiles, name) // the pattern is valid
+	return isTable || name == layout.KeysMark || daymerge.NeedsText(name)
 }
 
 // Text returns the content of a small file that a restore doesn't take back as it is: the highest
-// agent id, the register of nodes, a position or a checksum file. It returns nil for other files.
+// agent id, a small table, a position or a checksum file. It returns nil for other files.
 func (c *Contents) Text(name string) []byte { return c.entries[name].text }
 
-// Has reports whether the archive has a file.
-func (c *Contents) Has(name string) bool {
-	_, ok := c.entries[name]
-	return ok
+// ReadTable is like Text, in the form of a ledger.Reader.
+func (c *Contents) ReadTable(name string) ([]byte, error) {
+	e, exists := c.entries[name]
+	if !exists {
+		return nil, fs.ErrNotExist
+	}
+	return e.text, nil
 }
 
 // add reads a member to its end, and counts it.

@@ -63,6 +63,7 @@ type Target struct {
 	Drop  []string          // files to delete, even if the archive has them
 
 	IsSameDisk bool // the home has run on since the backup
+	IsMove     bool // the home is new, and the node has been stopped since the backup
 }
 
 // Result says what a restore has done. Paths are relative to the home.

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"time"
 
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/node/selfcheck"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -36,14 +36,14 @@ func (x *exam) newest() (at time.Time, path string) {
 // secrets maps each file that must not be world-readable to a description of its
 // secret.
 var secrets = map[string]string{
-	config.ConfPath:                   "the cluster's key",
-	layout.Keys:                       "the keys of all agents",
-	layout.GlobalDB:                   "the keys of all agents",
-	layout.EnrolPrivateKey:            "the private key of this node's certificate",
-	layout.EnrolPassword:              "the enrolment password",
-	layout.MastersKey:                 "the secret of the master-eligible nodes",
-	identity.Path:                     "this node's private key",
-	ledger.StorePath(ledger.Identity): "the key of the certificate authority",
+	config.ConfPath:        "the cluster's key",
+	layout.Keys:            "the keys of all agents",
+	layout.GlobalDB:        "the keys of all agents",
+	layout.EnrolPrivateKey: "the private key of this node's certificate",
+	layout.EnrolPassword:   "the enrolment password",
+	layout.MastersKey:      "the secret of the master-eligible nodes",
+	identity.Path:          "this node's private key",
+	authority.Table.Path(): "the key of the certificate authority",
 }
 
 // files checks the owners and permissions of the node's directories and files.

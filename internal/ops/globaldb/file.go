@@ -87,7 +87,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 		return "", err
 	}
 	save = false
-	mark := ".damaged-"
+	mark := layout.DamagedInfix
 	if errors.Is(err, agentdb.ErrNewSchema) {
 		mark = ".newer-"
 	}

@@ -1,48 +1,19 @@
 package recovery
 
 import (
-	"encoding/json"
-	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/analysis/alerts/alertindex"
-	"testudo/internal/api/access/userdb"
-	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 )
-
-// endTokens keeps a restore from making a revoked token valid again. The backup lacks later
-// revocations, so all login tokens end, and so do the backup's invitations.
-func endTokens(t *backup.Target, b *backup.Contents) error {
-	t.Drop = append(t.Drop, userdb.PrivateKeyFile, userdb.PublicKeyFile)
-	name := ledger.StorePath(ledger.Identity)
-	if b.Text(name) == nil || slices.Contains(t.Keep, name) {
-		return nil
-	}
-	var register struct {
-		Version int               `json:"version"`
-		Records map[string][]byte `json:"records"`
-	}
-	err := json.Unmarshal(b.Text(name), &register)
-	if err != nil {
-		return fmt.Errorf("its %s is damaged; use another backup", name)
-	}
-	for key, value := range register.Records {
-		register.Records[key] = authority.Withdrawn(key, value)
-	}
-	t.Extra[name], err = json.Marshal(register)
-	return err
-}
 
 // keepUsedIDs records the highest agent id of which the home has a trace, so that no new agent gets it.
 func keepUsedIDs(t *backup.Target, b *backup.Contents) {

@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"sort"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/sorted"
@@ -28,6 +26,7 @@ type Options struct {
 type Plan struct {
 	Options
 	Replaced, Deleted []string // files of the home
+	Warnings          []string // which changes of a fixed master's small tables are lost
 
 	archive *Archive
 	target  backup.Target
@@ -56,19 +55,6 @@ func NewPlan(ctx context.Context, archive *Archive, o Options) (p *Plan, err err
 // IsRunning reports whether the node was running when the plan was made.
 func (p *Plan) IsRunning() bool { return p.process != nil }
 
-// UndoesRevocations reports whether a master's register of nodes and invitations goes back.
-func (p *Plan) UndoesRevocations() bool {
-	return p.archive.Key != "" && !slices.Contains(p.target.Keep, ledger.StorePath(ledger.Identity))
-}
-
-// MayUndoInbox reports whether the archive may lack actions and notes of the inbox.
-func (p *Plan) MayUndoInbox() bool { return p.target.Extra[layout.InboxRestore] != nil }
-
-// MayReviveSenders reports whether the archive has senders, and the home no record of later removals.
-func (p *Plan) MayReviveSenders() bool {
-	return p.archive.Text(layout.Senders) != nil && p.target.Extra[layout.Senders] == nil
-}
-
 // ChangedAgents returns the ID and name of each agent that loses its key, and of each removed one
 // that gets its key back. A new disk knows neither.
 func (p *Plan) ChangedAgents() (lost, returning []string) {
@@ -93,7 +79,7 @@ func (p *Plan) ChangedAgents() (lost, returning []string) {
 func (p *Plan) IsSameDisk() bool { return p.target.IsSameDisk }
 
 func (p *Plan) renewTarget() (err error) {
-	if p.target, err = targetFor(p.Options, p.archive.Contents); err != nil {
+	if p.target, p.Warnings, err = targetFor(p.Options, p.archive.Contents); err != nil {
 		return fmt.Errorf("can't restore %s: %w", terminal.Printable(p.archive.Node), err)
 	}
 	return nil

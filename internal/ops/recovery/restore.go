@@ -104,9 +104,9 @@ func nextSteps(ctx context.Context, before *config.Config, archive *Archive, sta
 	if self, ok := holder.Self(); ok && !self.Role.Votes() && self.Expires.Before(time.Now()) {
 		steps = append(steps, "The node's certificate has expired. If the master refuses it, "+identity.ComeBack+".")
 	}
-	usesSharedKey := !holder.Has() || archive.Kind == backup.Master
+	usesOwnKey := !holder.Has() && archive.Kind != backup.Master // a master has its keys in a table
 	hasOtherKey := before.Cluster.Key != "" && before.Cluster.Key != cfg.Cluster.Key
-	if usesSharedKey && hasOtherKey && before.Cluster.NodeName == archive.Node {
+	if usesOwnKey && hasOtherKey && before.Cluster.NodeName == archive.Node {
 		steps = append(steps, "The cluster's key in etc/ossec.conf has gone back. If it was rotated since, set the present one again.")
 	}
 	if notice := retentiondelay.Notice(cfg.Testudo.Retention.Limits()); notice != "" {

@@ -143,6 +143,7 @@ func (s *Source) replicatedID() (string, error) {
 		return "", err
 	}
 	defer f.Close()
-	id, err := replica.ValueInBackup(f, ledger.Cluster, managerapi.IDKey)
-	return string(id), err
+	return managerapi.StoredID(func(table ledger.Table, key string) ([]byte, error) {
+		return replica.ValueInBackup(f, table, key)
+	})
 }

@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -9,14 +8,11 @@ import (
 	"path/filepath"
 	"time"
 
-	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/feature/alertcoverage"
-	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/backup"
@@ -47,17 +43,17 @@ func (h presentHome) holds(b *backup.Contents) bool {
 	return h.Node == b.Node && h.Cluster == b.Cluster && hasSameForm
 }
 
+// keepsIdentity reports whether the home's identity stays. The node may have joined again, or got a
+// new certificate. Only a master with another certificate authority needs the old identity.
+func (h presentHome) keepsIdentity(b *backup.Contents) bool {
+	needsOldIdentity := h.Kind == backup.Master && b.Key != "" && b.Key != h.Key
+	return h.Key != "" && !needsOldIdentity
+}
+
 // filesToKeep returns the files about identities and masters that don't go back to the backup.
 func (h presentHome) filesToKeep(b *backup.Contents) (keep []string) {
-	// The node may have joined again, or got a new certificate. Only a master with another
-	// certificate authority needs the old identity.
-	needsOldIdentity := h.Kind == backup.Master && b.Key != "" && b.Key != h.Key
-	if h.Key != "" && !needsOldIdentity {
+	if h.keepsIdentity(b) {
 		keep = append(keep, identity.Path)
-		register := ledger.StorePath(ledger.Identity)
-		if text, _ := os.ReadFile(filepath.Join(h.dir, register)); json.Valid(text) {
-			keep = append(keep, register)
-		}
 	}
 	if h.holds(b) && h.Kind != backup.Master || h.hasElection {
 		keep = append(keep, layout.KnownMasters)
@@ -92,21 +88,22 @@ func checkFit(o Options, now presentHome, b *backup.Contents) error {
 	return nil
 }
 
-// targetFor checks that the archive fits the home, and decides which of the home's files stay.
-func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
+// targetFor checks that the archive fits the home, and decides which of the home's files stay. The
+// warnings say which changes of the small tables are lost.
+func targetFor(o Options, b *backup.Contents) (t backup.Target, warnings []string, err error) {
 	now := describePresent(o.Dir)
 	if err := checkFit(o, now, b); err != nil {
-		return t, err
+		return t, nil, err
 	}
 	t = backup.Target{Dir: o.Dir, Keep: now.filesToKeep(b), Extra: map[string][]byte{}}
 	if o.KeysFile != "" {
 		if t.Extra[layout.Keys], err = o.readKeys(); err != nil {
-			return t, err
+			return t, nil, err
 		}
 	}
 	if !localnode.IsHome(o.Dir) {
 		if err := b.CheckEmpty(o.Dir); err != nil {
-			return t, err
+			return t, nil, err
 		}
 	}
 
@@ -115,34 +112,15 @@ func targetFor(o Options, b *backup.Contents) (t backup.Target, err error) {
 		t.Extra[path.Join(layout.MastersDir, name)] = text
 		t.Extra[failover.AddressPath] = []byte(b.Address + "\n")
 	}
-	if err := endTokens(&t, b); err != nil {
-		return t, err
-	}
 	keepUsedIDs(&t, b)
 	if _, err := os.Lstat(filepath.Join(o.Dir, layout.Findings)); err == nil {
 		t.Extra[layout.Findings] = []byte{} // otherwise the older inventories would count as changes, and raise alerts
 	}
-	if merged := ingesttoken.Restored(o.Dir, b.Text(layout.Senders)); merged != nil {
-		t.Extra[layout.Senders] = merged
+	if err := compareDisks(&t, now.Manifest, b.Manifest); err != nil {
+		return t, nil, err
 	}
-	t, err = withRecordOfAlerts(t, now.Manifest, b.Manifest)
-	if b.Kind == backup.Master && mayUndoInbox(t, b) {
-		t.Extra[layout.InboxRestore] = inbox.RestoreNote(b.Made)
-	}
-	return t, err
-}
-
-// mayUndoInbox reports whether a fixed master's inbox may have changed since its backup was made.
-func mayUndoInbox(t backup.Target, b *backup.Contents) bool {
-	hasChanged := func(name string) bool {
-		info, err := os.Stat(filepath.Join(t.Dir, name))
-		if err != nil {
-			return t.IsSameDisk && b.Has(name)
-		}
-		return !info.ModTime().Before(b.Made)
-	}
-	isDiskLost := t.Extra[layout.LastRestore] != nil
-	return isDiskLost || hasChanged(ledger.StorePath(ledger.Inbox)) || hasChanged(ledger.ChangesPath(ledger.Inbox))
+	warnings, err = restoreTables(&t, b, now.keepsIdentity(b))
+	return t, warnings, err
 }
 
 func (o Options) readKeys() (keys []byte, err error) {
@@ -159,19 +137,20 @@ func (o Options) readKeys() (keys []byte, err error) {
 // moveTime is how long a node that was stopped for its backup is assumed to stay stopped.
 const moveTime = time.Hour
 
-// withRecordOfAlerts keeps the record of the nodes' alerts in a home that was there before the backup.
-// On a new disk, it leaves a note that the node may have had alerts after the backup.
-func withRecordOfAlerts(t backup.Target, now, b backup.Manifest) (_ backup.Target, err error) {
+// compareDisks finds out whether the home was there before the backup. On a new disk, it leaves a
+// note that the node may have had alerts after the backup.
+func compareDisks(t *backup.Target, now, b backup.Manifest) (err error) {
 	isSameDisk := now.Key != "" && now.Key == b.Key || alertcoverage.HasAlertsBefore(t.Dir, b.Made.Add(time.Second))
 	isMove := b.Stopped && time.Since(b.Made) < moveTime
 	switch {
 	case b.Kind == backup.Witness:
 	case isSameDisk && backup.CheckFinished(t.Dir) == nil:
 		t.IsSameDisk = true
-		t.Keep = append(t.Keep, ledger.StorePath(ledger.Holdings), ledger.ChangesPath(ledger.Holdings))
-	case !isMove:
+	case isMove:
+		t.IsMove = true
+	default:
 		note := alertcoverage.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
 		t.Extra[layout.LastRestore], err = note.Encode()
 	}
-	return t, err
+	return err
 }

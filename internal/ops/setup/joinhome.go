@@ -12,12 +12,13 @@ import (
 
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/owned"
 )
@@ -161,7 +162,7 @@ func mastersSecrets(dir string, wasMaster bool) (paths []string) {
 		}
 	}
 	add(filepath.Join(layout.MastersDir, beforeJoin), layout.MastersKey)
-	add(ledger.StorePath(ledger.Identity), ledger.StorePath(ledger.SharedKey))
+	add(authority.Table.Path(), sharedkey.Table.Path())
 	if wasMaster || len(paths) > 0 {
 		add(userdb.PrivateKeyFile, userdb.File, userdb.PasswordsFile)
 	}

@@ -70,6 +70,12 @@ func LoadFrom[T any](dir string, f File[T]) (zero T, err error) {
 	return Decode(f, text)
 }
 
+// Read returns the text of a file in dir, for Decode. It refuses a pipe or a device, and treats an
+// oversized file as damaged.
+func Read(dir confine.Dir, name string) ([]byte, error) {
+	return Format{Name: name}.read(dir.OpenFile, name)
+}
+
 func (f Format) read(open openfile.Opener, name string) ([]byte, error) {
 	file, info, err := openfile.Regular(open, name)
 	if err != nil {

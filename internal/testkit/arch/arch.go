@@ -3,6 +3,7 @@
 //   - which package may use a third-party library (libraries.txt);
 //   - that only package layout spells out the paths that it declares, and that each file of state
 //     has a row there;
+//   - that each table of the ledger has a declaration, which package statetables lists;
 //   - that files are created through a home or package owned;
 //   - package comments and names;
 //   - size limits for files and functions;

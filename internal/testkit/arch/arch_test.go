@@ -56,6 +56,7 @@ func TestRules(t *testing.T) {
 		"docs":      m.checkDocs(),
 		"paths":     m.checkPaths(),
 		"state":     m.checkState(),
+		"tables":    m.checkTables(),
 		"owners":    m.checkOwners(),
 		"sizes":     m.checkSizes(),
 		"habits":    m.checkHabits(),

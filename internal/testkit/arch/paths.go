@@ -79,7 +79,7 @@ func (m *project) checkState() (problems []string) {
 			if !statePath.MatchString(name) {
 				return true
 			}
-			if _, found := layout.Find(name); !found {
+			if row, found := layout.Find(name); !found || row.Pattern == layout.TableFiles { // a table has a declaration in place of a path
 				problems = append(problems, fmt.Sprintf("%s: %s needs a row in %s/state.go", m.position(n), name, layoutDir))
 			}
 			return true

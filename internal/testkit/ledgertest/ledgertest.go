@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/confine"
 )
 
 // Ledger holds the tables and contents. The zero value is empty and ready to use.
@@ -183,4 +184,9 @@ func (c contents) Open(_ context.Context, digest manifest.Digest) (io.ReadCloser
 		return nil, fs.ErrNotExist
 	}
 	return io.NopCloser(bytes.NewReader(content)), nil
+}
+
+// Master returns the tables of a master in a home. lease is nil for a fixed master.
+func Master(home confine.Dir, lease ledger.Lease) *ledger.Tables {
+	return ledger.NewTables(ledger.Config{Home: home, IsMaster: true, Lease: lease})
 }

@@ -21,11 +21,6 @@ var smallFiles = []string{SettingsFile, PrivateKeyFile, PublicKeyFile}
 
 func fileKey(name string) string { return filePrefix + path.Base(name) }
 
-// IsSigningKey reports whether a record of ledger.Security holds the key for tokens.
-func IsSigningKey(key string) bool {
-	return key == fileKey(PrivateKeyFile) || key == fileKey(PublicKeyFile)
-}
-
 // IsReplicated reports whether the Store has a ledger. If it does, other masters may have
 // written its content and issued tokens.
 func (s *Store) IsReplicated() bool { return s.cfg.Ledger != nil }

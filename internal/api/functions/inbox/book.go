@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
@@ -18,12 +17,10 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/wakeup"
 )
 
-const (
-	retryEvery = 10 * time.Second
-	pruneEvery = 10 * time.Minute
-)
+const pruneEvery = 10 * time.Minute
 
 // inboxUnreadable means that the master can't read who has taken or closed which alerts, so all alerts
 // count as open.
@@ -33,12 +30,23 @@ var inboxUnreadable = status.Declaration{
 	Title:    "The inbox of alerts can't be read",
 }
 
+// Table holds the acts, and the head.
+var Table = &ledger.Declaration{
+	Name:         "inbox",
+	Holds:        "the inbox: who has taken, closed or commented on which alerts",
+	Storage:      ledger.MasterTable,
+	OnRestore:    ledger.GoBack,
+	IfLost:       "The inbox of alerts goes back too: newer notes are lost, and alerts that were closed since are open again.",
+	IfUnreadable: ledger.AwaitRepair,
+	Check:        checkRecord,
+	IsLarge:      true,
+	Unreadable:   inboxUnreadable,
+}
+
 // Config configures a Book.
 type Config struct {
-	Home  confine.Dir
-	Lease ledger.Lease // nil on a fixed master
-
-	IsPromoted bool // an operator has just made this worker the fixed master
+	Home   confine.Dir
+	Tables *ledger.Tables
 
 	// Visible returns a test for the agents that p may read and that are in a group, unless that is
 	// empty. The test is nil if all agents pass.
@@ -50,19 +58,18 @@ type Config struct {
 	// OldestAlert returns a time before which no node, bucket or indexer has alerts, or zero if it is unknown.
 	OldestAlert func(context.Context) time.Time
 
-	Health *status.Board
-	Log    *slog.Logger
+	Log *slog.Logger
 }
 
 // Book is the master's inbox during one term. It is safe for concurrent use.
 type Book struct {
 	cfg         Config
+	store       *ledger.Store
 	limits      limits
 	tried       chan struct{} // closed after the first attempt to load
 	isHeadSaved atomic.Bool   // the table has the current head
 
 	writing sync.Mutex // its holder may read the next fields without mu
-	store   *ledger.Store
 
 	mu      sync.RWMutex
 	failure error
@@ -72,15 +79,15 @@ type Book struct {
 
 // NewBook returns a Book, which answers once Run has loaded it.
 func NewBook(cfg Config) *Book {
-	return &Book{cfg: cfg, limits: defaultLimits, tried: make(chan struct{})}
+	return &Book{cfg: cfg, store: cfg.Tables.Store(Table), limits: defaultLimits, tried: make(chan struct{})}
 }
 
 // Run loads the book, and then drops expired acts until ctx ends.
 func (b *Book) Run(ctx context.Context) error {
 	isLoaded := b.load(ctx)
 	close(b.tried)
-	for !isLoaded && lifecycle.Sleep(ctx, retryEvery) {
-		isLoaded = b.load(ctx)
+	if !isLoaded && wakeup.Wait(ctx, b.store.Opened()) {
+		b.load(ctx)
 	}
 	for ctx.Err() == nil {
 		if err := b.prune(ctx); err != nil && ctx.Err() == nil {
@@ -93,34 +100,20 @@ func (b *Book) Run(ctx context.Context) error {
 
 // load reads the ledger's table, and reports whether it has succeeded.
 func (b *Book) load(ctx context.Context) bool {
-	store, err := ledger.OpenStore(ctx, b.cfg.Home, ledger.Inbox, b.cfg.Lease)
-	var h head
-	var acts []*act
-	if err == nil {
-		h, acts, err = decodeTable(store.All())
-	}
+	stored, err := b.store.Load(ctx)
+	h, acts := decodeTable(stored)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.failure = err
-	hasTermEnded := ctx.Err() != nil || errors.Is(err, ledger.ErrDeposed)
-	if err != nil && hasTermEnded {
-		return false
-	}
-	if err != nil {
-		b.cfg.Health.Raise(inboxUnreadable, fmt.Sprintf("All alerts count as open, and nobody can close any: %v.", err),
-			"Remove the cause; the master tries again every 10 s. If "+ledger.StorePath(ledger.Inbox)+" is damaged, "+
-				"take it from a backup, or move it away to begin with an empty inbox.")
+	if err != nil { // the store has raised inboxUnreadable
 		return false
 	}
 
-	b.cfg.Health.Clear(inboxUnreadable)
-	store.SaveChangesSeparately()
 	b.isHeadSaved.Store(h.Secret != nil)
 	if h.Secret == nil {
 		h.Secret = []byte(rand.Text())
 	}
-	b.store = store
-	b.head = b.withNewGaps(h)
+	b.head = b.withNewGaps(ctx, h)
 	b.log = newLog(acts)
 	if !slices.Equal(b.head.Gaps, h.Gaps) {
 		b.isHeadSaved.Store(false)
@@ -155,7 +148,7 @@ func (b *Book) Marks(ctx context.Context, _ Version) (*Marks, error) {
 }
 
 // commit stores records together with a head. The caller holds b.writing.
-func (b *Book) commit(ctx context.Context, h head, records map[string][]byte) error {
+func (b *Book) commit(ctx context.Context, h head, records ledger.Records) error {
 	h.Saved = time.Now().UTC()
 	records[headKey], _ = pack(&h)
 	err := b.store.Commit(ctx, records)
@@ -177,5 +170,5 @@ func (b *Book) saveHead(ctx context.Context) {
 	}
 	b.writing.Lock()
 	defer b.writing.Unlock()
-	_ = b.commit(ctx, b.head, map[string][]byte{})
+	_ = b.commit(ctx, b.head, ledger.Records{})
 }

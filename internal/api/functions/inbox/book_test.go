@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
 )
 
 const ofAgent1 = `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"},"alert:triage":{"agent:id:001":"allow"}}`
@@ -36,7 +37,7 @@ func openDesk(t testing.TB, dir string) *desk {
 	check.Must(t, err)
 	t.Cleanup(func() { home.Close() })
 	b := NewBook(Config{
-		Home: home, Log: slog.New(slog.DiscardHandler),
+		Home: home, Tables: ledgertest.Master(home, nil), Log: slog.New(slog.DiscardHandler),
 		IsFormer: func(_ agent.ID, name agent.NameHash) bool { return name == agent.HashName("former") },
 		Visible: func(_ context.Context, p rbac.Permissions, _ string) (func(agent.ID) bool, error) {
 			if p.AllowsAll(readAction, agentResource) {
@@ -207,7 +208,7 @@ func TestPrune_NeedsRetentionAndGoneAlerts(t *testing.T) {
 func TestLoad_RefusesWhatItCantRead(t *testing.T) {
 	for _, text := range []string{"{", `{"version":1,"records":{"1/act/1":"AAAA"}}`, `{"version":1,"records":{"2/act/1":"AAAA"}}`} {
 		dir := openDesk(t, t.TempDir()).dir
-		check.Must(t, os.WriteFile(filepath.Join(dir, ledger.StorePath(ledger.Inbox)), []byte(text), 0o600))
+		check.Must(t, os.WriteFile(filepath.Join(dir, Table.Path()), []byte(text), 0o600))
 		if err := openDesk(t, dir).ready(t.Context()); !errcode.Has(err, errcode.NoInbox) {
 			t.Errorf("%s: %v", text, err)
 		}
@@ -256,7 +257,8 @@ func FuzzFormats(f *testing.F) {
 	f.Add(packed)
 	f.Add([]byte((&head{Secret: []byte("other")}).seal(&ticket{})))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if _, acts, err := decodeTable(map[string][]byte{actPrefix: data}); err == nil {
+		if checkRecord(actPrefix, data) == nil {
+			_, acts := decodeTable(ledger.Records{actPrefix: data})
 			newLog(acts)
 		}
 		if _, _, err := (&head{Secret: []byte("own")}).unseal(new(unpacker), string(data)); err == nil {

@@ -11,11 +11,14 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/klauspost/compress/flate"
 
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/statefile"
 )
 
 // This file has the formats of the ledger's table and of tickets (docs/internals/inbox.md#formats).
@@ -30,9 +33,9 @@ const (
 
 // head holds the table's metadata.
 type head struct {
-	Secret []byte    `json:"secret"`         // seals tickets
-	Saved  time.Time `json:"saved,omitzero"` // the time of the last commit; only valid right after loading
-	Gaps   []Gap     `json:"gaps,omitempty"`
+	Secret []byte      `json:"secret"`         // seals tickets
+	Saved  time.Time   `json:"saved,omitzero"` // the time of the last commit; only valid right after loading
+	Gaps   ledger.Gaps `json:"gaps,omitempty"`
 }
 
 func (a *act) key() string { return fmt.Sprintf("%s%019d", actPrefix, a.Serial) }
@@ -61,25 +64,36 @@ func unpack[T head | act | ticket](u *unpacker, packed []byte, into *T) (size in
 	return len(text), json.Unmarshal(text, into)
 }
 
-// decodeTable returns the acts in their order.
-func decodeTable(records map[string][]byte) (h head, acts []*act, err error) {
+// unpackers lets the checks of all records share a few readers.
+var unpackers = sync.Pool{New: func() any { return new(unpacker) }}
+
+func checkRecord(key string, value []byte) (err error) {
+	u := unpackers.Get().(*unpacker)
+	defer unpackers.Put(u)
+	switch {
+	case key == headKey:
+		_, err = unpack(u, value, new(head))
+	case strings.HasPrefix(key, actPrefix):
+		_, err = unpack(u, value, new(act))
+	default:
+		err = statefile.ErrTooNew
+	}
+	return err
+}
+
+// decodeTable returns the acts in their order. The records must have passed checkRecord.
+func decodeTable(records ledger.Records) (h head, acts []*act) {
 	var u unpacker
 	for _, key := range sorted.Keys(records) {
-		switch {
-		case key == headKey:
-			_, err = unpack(&u, records[key], &h)
-		case strings.HasPrefix(key, actPrefix):
-			a := new(act)
-			a.size, err = unpack(&u, records[key], a)
-			acts = append(acts, a)
-		default:
-			return h, nil, fmt.Errorf("the record %.40q is from a later release; upgrade this node", key)
+		if key == headKey {
+			_, _ = unpack(&u, records[key], &h)
+			continue
 		}
-		if err != nil {
-			return h, nil, fmt.Errorf("the record %.40q is damaged: %w", key, err)
-		}
+		a := new(act)
+		a.size, _ = unpack(&u, records[key], a)
+		acts = append(acts, a)
 	}
-	return h, acts, nil
+	return h, acts
 }
 
 // ticket is a Sight that the master has sealed, so that a user can't close alerts in advance.

@@ -1,6 +1,7 @@
 package inbox
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -8,119 +9,78 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/statefile"
 )
 
-// maxGaps bounds the gaps of a Book. Beyond it, a new gap widens an earlier one with the same cause.
-const maxGaps = 16
-
-// Cause says why entries may be missing.
-type Cause string
-
-// The causes.
+// The causes of gaps that only the inbox has.
 const (
-	Full      Cause = "full"
-	Retention Cause = "retention"
-	Restore   Cause = "restore"
-	Promotion Cause = "promotion"
+	Full      ledger.Cause = "full"
+	Retention ledger.Cause = "retention"
 )
 
 // Gap is a period whose entries may be missing.
-type Gap struct {
-	Cause Cause     `json:"cause"`
-	From  time.Time `json:"from,omitzero"`
-	Until time.Time `json:"until"`
-}
+type Gap ledger.Gap
 
 // String returns a sentence for users.
 func (g Gap) String() string {
-	const minute = "2006-01-02 15:04 UTC"
-	period := "until " + g.Until.Add(time.Minute).UTC().Format(minute)
-	if !g.From.IsZero() {
-		period = "from " + g.From.UTC().Format(minute) + " " + period
+	reason := g.Cause.Reason()
+	switch g.Cause {
+	case Full:
+		reason = "it was full"
+	case Retention:
+		reason = "their alerts are past the retention"
 	}
-	reasons := map[Cause]string{
-		Full:      ", because it was full",
-		Retention: ", because their alerts are past the retention",
-		Restore:   ", because a backup was restored",
-		Promotion: ", because a worker has replaced the master",
-	}
-	return "The inbox may lack the actions and notes " + period + reasons[g.Cause] + "."
+	return "The inbox may lack the actions and notes " + ledger.Gap(g).Period() + ", because " + reason + "."
 }
 
 // Affects reports whether the gap may concern stored alerts from a time on.
 func (g Gap) Affects(since time.Time) bool { return g.Cause != Retention && !since.After(g.Until) }
 
-// overlaps reports whether the gap touches a period. A zero until means no end.
-func (g Gap) overlaps(since, until time.Time) bool {
-	return !since.After(g.Until) && (until.IsZero() || g.From.Before(until))
+// gapsWithin returns the gaps that touch a period. A zero until means no end.
+func (h *head) gapsWithin(since, until time.Time) (gaps []Gap) {
+	for _, g := range h.Gaps {
+		if g.Overlaps(since, until) {
+			gaps = append(gaps, Gap(g))
+		}
+	}
+	return gaps
 }
 
-// withGap returns a copy of h with a further gap, which it merges with an overlapping one.
-func (h *head) withGap(g Gap) head {
+// withGap returns a copy of h with a further gap.
+func (h *head) withGap(g ledger.Gap) head {
 	next := *h
-	next.Gaps = slices.Clone(h.Gaps)
-	i := slices.IndexFunc(h.Gaps, func(old Gap) bool {
-		return old.Cause == g.Cause && (old.overlaps(g.From, g.Until) || len(h.Gaps) >= maxGaps)
-	})
-	if i < 0 {
-		next.Gaps = append(next.Gaps, g)
-		return next
-	}
-	merged := &next.Gaps[i]
-	if g.From.Before(merged.From) {
-		merged.From = g.From
-	}
-	if g.Until.After(merged.Until) {
-		merged.Until = g.Until
-	}
+	next.Gaps = h.Gaps.With(g)
 	return next
 }
 
-// gapSinceSaved returns the gap of a table that has missed all changes since its last commit.
-func (h *head) gapSinceSaved(cause Cause) Gap { return Gap{cause, h.Saved, time.Now().UTC()} }
-
-// Restored returns the value of a record when a backup replaces an elected master's table.
-func Restored(key string, value []byte) []byte {
-	if key != headKey {
-		return value
-	}
-	var h head
-	if _, err := unpack(new(unpacker), value, &h); err != nil {
-		return value // the next master reports the damage
-	}
-	h = h.withGap(h.gapSinceSaved(Restore))
-	value, _ = pack(&h)
-	return value
-}
-
-// restoreNote tells a fixed master that its table comes from a backup.
+// restoreNote is the gap that a restore of release 0.4 has left in layout.InboxRestore.
 type restoreNote struct {
 	Version int `json:"version"`
-	Gap
+	ledger.Gap
 }
 
 var restoreFile = statefile.File[restoreNote]{Name: layout.InboxRestore, Version: 1}
 
-// RestoreNote returns the content of layout.InboxRestore for a backup that was made at a time.
-func RestoreNote(made time.Time) []byte {
-	gap := Gap{Restore, made.UTC(), time.Now().UTC()}
-	text, _ := statefile.Encode(restoreFile, restoreNote{restoreFile.Version, gap}) // can't fail
-	return text
-}
-
-// withNewGaps adds the gaps of a promotion and of a restore to a head that was just loaded.
-func (b *Book) withNewGaps(h head) head {
-	if b.cfg.IsPromoted {
-		h = h.withGap(h.gapSinceSaved(Promotion))
-	}
+// withNewGaps adds the gaps of accidents to a head that was just loaded.
+func (b *Book) withNewGaps(ctx context.Context, h head) head {
+	gaps := b.store.Gaps(ctx)
 	note, err := statefile.Load(b.cfg.Home, restoreFile)
 	if err == nil {
-		return h.withGap(note.Gap)
-	}
-	if !errors.Is(err, fs.ErrNotExist) {
+		gaps = append(gaps, note.Gap)
+	} else if !errors.Is(err, fs.ErrNotExist) {
 		b.cfg.Log.Warn("Can't read when the inbox was restored, so its history may not name that gap; delete the file.",
 			slog.Any("error", err))
+	}
+	for _, g := range gaps {
+		isKnown := func(own ledger.Gap) bool { return own.Cause == g.Cause && own.Until.Equal(g.Until) }
+		if slices.ContainsFunc(h.Gaps, isKnown) {
+			continue
+		}
+		if g.From.IsZero() && h.Saved.Before(g.Until) { // the table has all changes until its last commit
+			g.From = h.Saved
+		}
+		h = h.withGap(g)
 	}
 	return h
 }

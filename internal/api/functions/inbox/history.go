@@ -55,10 +55,8 @@ func (b *Book) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*Hist
 
 	b.mu.RLock()
 	entries := b.log.entries
-	gaps := b.head.Gaps
+	h := &History{Items: []*Entry{}, Gaps: b.head.gapsWithin(since, until)}
 	b.mu.RUnlock()
-	h := &History{Items: []*Entry{}}
-	h.Gaps = slices.DeleteFunc(slices.Clone(gaps), func(g Gap) bool { return !g.overlaps(since, until) })
 	matches := q.matcher()
 	for _, e := range slices.Backward(entries) {
 		isInPeriod := !e.Time.Before(since) && (until.IsZero() || e.Time.Before(until))

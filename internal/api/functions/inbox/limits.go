@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/ledger"
 )
 
 // Limits of one act.
@@ -111,8 +112,8 @@ func expiredActs(acts []*act, end time.Time) (expired []*act) {
 }
 
 // drop deletes one or more acts, notes the gap, and begins a new epoch. The caller holds b.writing.
-func (b *Book) drop(ctx context.Context, acts []*act, cause Cause) error {
-	h := b.head.withGap(Gap{Cause: cause, Until: acts[len(acts)-1].Time})
+func (b *Book) drop(ctx context.Context, acts []*act, cause ledger.Cause) error {
+	h := b.head.withGap(ledger.Gap{Cause: cause, Until: acts[len(acts)-1].Time})
 	deletions := map[string][]byte{}
 	isDropped := map[*act]bool{}
 	for _, a := range acts {

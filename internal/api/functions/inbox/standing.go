@@ -19,7 +19,7 @@ type Status struct {
 func (b *Book) status(context.Context, *dapi.Call, struct{}) (Status, error) {
 	b.mu.RLock()
 	defer b.mu.RUnlock()
-	return Status{Version{b.log.epoch, len(b.log.entries)}, b.head.Gaps}, nil
+	return Status{Version{b.log.epoch, len(b.log.entries)}, b.head.gapsWithin(time.Time{}, time.Time{})}, nil
 }
 
 // maxClockLead is how far a node's clock and date may be ahead of the master's.

@@ -26,11 +26,27 @@ const (
 	// idFile holds the UUID that identifies this installation to the dashboard.
 	idFile     = "api/configuration/security/installation_uid"
 	maxIDBytes = 256
-	// IDKey is the key of the UUID in the table ledger.Cluster.
-	IDKey = "installation_uid"
+	// idKey is the key of the UUID in the table ledger.Cluster.
+	idKey = "installation_uid"
 	// askIDTime is how long a worker waits for the master's UUID.
 	askIDTime = 5 * time.Second
 )
+
+// ClusterTable holds the UUID. Package node adds the version that the master presents.
+var ClusterTable = &ledger.Declaration{
+	Name:         ledger.Cluster,
+	Holds:        "the cluster's UUID, and the Wazuh version that it presents",
+	Storage:      ledger.OwnFiles,
+	OnRestore:    ledger.GoBack,
+	IfLost:       "Without a backup, the cluster gets a new UUID.",
+	IfUnreadable: "an elected master replaces it",
+}
+
+// StoredID returns the UUID in a copy of the ledger, or "". get returns the value of one record.
+func StoredID(get func(table ledger.Table, key string) ([]byte, error)) (string, error) {
+	id, err := get(ledger.Cluster, idKey)
+	return string(id), err
+}
 
 // AdoptID makes the UUID survive a failover. An elected master calls it at the start of its
 // term. The first master commits its own UUID, and later masters take that one.
@@ -38,14 +54,14 @@ func (a *API) AdoptID(ctx context.Context, lease ledger.Lease) error {
 	a.idLock.Lock()
 	defer a.idLock.Unlock()
 	own, _ := readID(a.path(idFile)) // an unreadable file is replaced below
-	record, committed := lease.Get(ledger.Cluster, IDKey)
+	record, committed := lease.Get(ledger.Cluster, idKey)
 	a.electedID = string(record.Value)
 	if !committed {
 		a.electedID = own
 		if own == "" {
 			a.electedID = uuid.NewString()
 		}
-		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, IDKey, []byte(a.electedID))); err != nil {
+		if err := lease.Commit(ctx, ledger.Put(ledger.Cluster, idKey, []byte(a.electedID))); err != nil {
 			return fmt.Errorf("replicate the installation's UUID: %w", err)
 		}
 	}

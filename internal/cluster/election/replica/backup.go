@@ -11,6 +11,7 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/files/manifest"
@@ -34,10 +35,11 @@ const (
 var ErrNoState = errors.New("this node has no copy of the ledger")
 
 type backupHeader struct {
-	Version int     `json:"version"`
-	Lineage lineage `json:"lineage"`
-	Term    uint64  `json:"term"`
-	Tables  string  `json:"tables"` // digest of the tables
+	Version int       `json:"version"`
+	Lineage lineage   `json:"lineage"`
+	Term    uint64    `json:"term"`
+	Tables  string    `json:"tables"`        // digest of the tables
+	Made    time.Time `json:"made,omitzero"` // missing before release 0.5
 }
 
 // Backup writes an archive of the tables and the files that they refer to. The archive
@@ -54,6 +56,7 @@ func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
 			return err
 		}
 	}
+	made := time.Now().UTC()
 	t := in.machine.clone()
 	if lease == nil {
 		if err := t.replay(in.disk.store); err != nil {
@@ -64,7 +67,7 @@ func (r *Replica) Backup(ctx context.Context, w io.Writer) error {
 	if err := in.fetch(ctx, digests(t.withContents())); err != nil {
 		return fmt.Errorf("this node lacks replicated files: %w", err)
 	}
-	return r.writeBackup(w, backupHeader{Lineage: id.Lineage, Term: in.raft.CurrentTerm()}, t)
+	return r.writeBackup(w, backupHeader{Lineage: id.Lineage, Term: in.raft.CurrentTerm(), Made: made}, t)
 }
 
 func (r *Replica) writeBackup(w io.Writer, header backupHeader, t *tables) error {
@@ -189,7 +192,8 @@ func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error 
 	return ctx.Err()
 }
 
-// Restore atomically replaces the ledger with a backup. The members and keptTables stay as they are.
+// Restore atomically replaces the ledger with a backup. The members stay as they are, and
+// Config.Declared decides about the tables.
 // On the master it ends the term, so that the services which own the tables reload them. On a
 // node without a copy of the ledger it founds a cluster, unless a master answers.
 func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
@@ -209,10 +213,13 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("can't read the backup: %w", err)
 	}
-	r.amend(t)
 	reason := byOperator + "restored a backup on " + id.Name
 	if lease != nil {
-		return lease.restore(ctx, t, reason)
+		amendments := func() []ledger.Change { return r.amendments(t, header.Made, lease) }
+		return lease.restore(ctx, t, amendments, reason)
+	}
+	for _, c := range r.amendments(t, header.Made, nil) {
+		t.change(c)
 	}
 	return r.do(ctx, func(id identity) error {
 		if _, in := r.current(); len(membersOf(id, in)) > 0 {
@@ -230,39 +237,40 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 	})
 }
 
-// amend applies Config.Amend to the tables of a backup.
-func (r *Replica) amend(t *tables) {
-	if r.cfg.Amend == nil {
-		return
+// amendments returns the changes that turn the tables of a backup into the restored ones. present is
+// nil if the cluster has lost its ledger.
+func (r *Replica) amendments(backup *tables, made time.Time, present *Lease) (changes []ledger.Change) {
+	versions := map[*ledger.Declaration]ledger.Restore{}
+	for _, d := range r.cfg.Declared {
+		if !d.IsReplicated() || !d.DecidesRestore() {
+			continue
+		}
+		v := ledger.Restore{Backup: ledger.Collect(backup.records[d.Name].all())}
+		if present != nil {
+			v.Present = ledger.Collect(present.All(d.Name))
+			v.IsCurrent = true
+		}
+		versions[d] = v
 	}
-	var changes []ledger.Change
-	for c := range t.all() {
-		if amended := r.cfg.Amend(c); amended.Delete || !bytes.Equal(amended.Value, c.Value) {
-			changes = append(changes, amended)
+
+	outcome := r.cfg.Declared.Restore(versions, made)
+	for d, records := range outcome.Tables {
+		own := versions[d].Backup.ChangesTo(records).AsChanges(d.Name)
+		changes = append(changes, own...)
+		wasImported := present != nil && ledger.IsImported(present, d.Name)
+		if d.HasFile() && (wasImported || len(own) > 0) { // or the next master would import its file
+			changes = append(changes, ledger.MarkImported(d.Name))
 		}
 	}
-	for _, c := range changes {
-		t.change(c)
-	}
-}
-
-// keptTables say who may connect, and which alerts the nodes hold. A master that has them keeps
-// them in a restore, which would otherwise undo revocations and rotations, and hide lost alerts.
-var keptTables = []ledger.Table{ledger.Identity, ledger.SharedKey, ledger.Holdings, ledger.Senders}
-
-// kept returns the present records of keptTables.
-func (s *Lease) kept() (changes []ledger.Change) {
-	for _, table := range keptTables {
-		for r := range s.All(table) {
-			changes = append(changes, ledger.Change{Table: table, Record: r})
-		}
+	for _, warning := range outcome.Warnings {
+		r.cfg.Log.Info("Restoring a backup. " + warning)
 	}
 	return changes
 }
 
 // restore replicates the tables to a staging area in many log entries, and then activates
-// them atomically with one entry.
-func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
+// them atomically with one entry. That entry has the amendments, which see all commits of the term.
+func (s *Lease) restore(ctx context.Context, t *tables, amendments func() []ledger.Change, reason string) error {
 	l := s.l
 	if err := l.acquire(ctx, l.turn); err != nil {
 		return err
@@ -270,9 +278,6 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	defer l.turn.release()
 	if err := l.commit(kindDiscard); err != nil {
 		return err
-	}
-	for _, c := range s.kept() {
-		delete(t.records, c.Table)
 	}
 	if err := s.stage(ctx, t); err != nil {
 		_ = l.commit(kindDiscard) // if this fails, the next term discards them
@@ -288,7 +293,7 @@ func (s *Lease) restore(ctx context.Context, t *tables, reason string) error {
 	if err := l.waitFor(l.ctx, checkInterval, l.isIdle); err != nil {
 		return ledger.ErrDeposed
 	}
-	return l.commit(kindRestore, append(s.kept(), newEpoch())...)
+	return l.commit(kindRestore, append(amendments(), newEpoch())...)
 }
 
 func (s *Lease) stage(ctx context.Context, t *tables) error {

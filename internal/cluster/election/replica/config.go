@@ -44,8 +44,8 @@ type Config struct {
 	Address string // HOST:PORT at which the others reach this node
 	Witness bool   // vote, but never become the master
 
-	// Amend returns the change that a restore makes in place of a backup's record. It may be nil.
-	Amend func(ledger.Change) ledger.Change
+	// Declared decides what a restore does to each table. Any other table goes back to the backup.
+	Declared ledger.Declarations
 
 	// Seeds are the addresses at which a node without state asks to join. They may
 	// include Address.

@@ -15,7 +15,6 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
@@ -51,11 +50,11 @@ func TestJoin_NamesTheCauseOfARefusal(t *testing.T) {
 	if self, _ := b.own.Self(); self.Role != identity.Worker {
 		t.Errorf("an edited token has made a node %s", self.Role)
 	}
-	stored, err := m.home.ReadFile(ledger.StorePath(ledger.Identity))
+	stored, err := m.home.ReadFile(Table.Path())
 	check.Must(t, err)
 	own, _ := b.own.Identity()
 	for _, secret := range []identity.Secret{valid.Secret, own.Seed} {
-		if strings.Contains(fmt.Sprintf("%s %s %s", stored, m.cfg.Store.All(), m.log), base64.StdEncoding.EncodeToString(secret)) {
+		if strings.Contains(fmt.Sprintf("%s %s %s", stored, m.store.All(), m.log), base64.StdEncoding.EncodeToString(secret)) {
 			t.Error("the master has stored or logged a token's secret or a node's key")
 		}
 	}
@@ -183,10 +182,10 @@ func TestMaster_KeepsNodesThatAreNewerThanItsBackup(t *testing.T) {
 	a := newNode(t, "a")
 	m := a.lead(nil)
 	m.token(identity.Worker, 1)
-	backup, err := a.home.ReadFile(ledger.StorePath(ledger.Identity))
+	backup, err := a.home.ReadFile(Table.Path())
 	w, claimsVote := m.joined("w", identity.Worker), m.joined("b", identity.Eligible)
 	m.stop()
-	check.Must(t, err, a.home.WriteFile(ledger.StorePath(ledger.Identity), backup, 0o600))
+	check.Must(t, err, a.home.WriteFile(Table.Path(), backup, 0o600))
 	m = a.lead(nil)
 	w.connected(m)
 	if !m.HasJoined("w") {

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
 	"testudo/internal/testkit/peertest"
 )
 
@@ -73,10 +74,8 @@ func (n *node) lead(lease ledger.Lease, change ...func(*MasterConfig)) *master {
 	l, err := member.Listen(n.Context(), "127.0.0.1:0")
 	check.Must(n, err)
 	m := &master{node: n, address: l.Addr().String()}
-	store, err := ledger.OpenStore(n.Context(), n.home, ledger.Identity, lease)
-	check.Must(n, err)
 	cfg := MasterConfig{
-		Name: n.name, Cluster: "lab", Port: 1516, Own: n.own, Store: store, Lifetime: 90 * 24 * time.Hour,
+		Name: n.name, Cluster: "lab", Port: 1516, Own: n.own, Tables: ledgertest.Master(n.home, lease), Lifetime: 90 * 24 * time.Hour,
 		Addresses: func() []string { return []string{m.address} },
 		Workers:   func() []member.Member { return m.member.Members() },
 		Absent:    func() []member.Departure { return m.member.Absent() },

@@ -29,7 +29,7 @@ type MasterConfig struct {
 	Cluster  string
 	Port     int // the cluster's port on this node
 	Own      *identity.Holder
-	Store    *ledger.Store // the table ledger.Identity
+	Tables   *ledger.Tables
 	Lifetime time.Duration // of a certificate
 
 	Addresses func() []string           // HOST:PORT of this node and the other voters, the best first
@@ -55,6 +55,7 @@ type MasterConfig struct {
 // concurrent use.
 type Master struct {
 	cfg      MasterConfig
+	store    *ledger.Store
 	refusals logging.Refusals
 	updating sync.Mutex
 
@@ -66,15 +67,17 @@ type Master struct {
 
 // OpenMaster reads the register. If the cluster has an authority, it also renews this node's own
 // certificate.
-func OpenMaster(ctx context.Context, cfg MasterConfig) (m *Master, err error) {
-	m = &Master{cfg: cfg, links: map[string]*link{}}
-	if m.current, err = decode(cfg.Store.All()); err != nil {
+func OpenMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
+	m := &Master{cfg: cfg, store: cfg.Tables.Store(Table), links: map[string]*link{}}
+	stored, err := m.store.Load(ctx)
+	if err != nil {
 		return nil, err
 	}
+	m.current = decode(stored)
 	if m.current.root == nil {
 		if cfg.Own.Has() {
 			cfg.Log.Warn("This master has an identity, but not the cluster's certificate authority, so it refuses joined nodes. Restore " +
-				ledger.StorePath(ledger.Identity) + " from the previous master, or invite each node and run 'testudo join --again' there.")
+				Table.Path() + " from the previous master, or invite each node and run 'testudo join --again' there.")
 		} else if len(cfg.Standing) > 0 {
 			return m, m.update(ctx, m.ensureAuthority)
 		}
@@ -101,11 +104,8 @@ func (m *Master) HasAuthority() bool { return m.register().root != nil }
 func (m *Master) update(ctx context.Context, change func(*register) error) error {
 	m.updating.Lock()
 	defer m.updating.Unlock()
-	stored := m.cfg.Store.All()
-	r, err := decode(stored)
-	if err != nil {
-		return err
-	}
+	stored := m.store.All()
+	r := decode(stored)
 	if err := change(r); err != nil || r.root == nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (m *Master) update(ctx context.Context, change func(*register) error) error
 	}
 	r.updateTrust()
 	if changes := r.changesFrom(stored); len(changes) > 0 {
-		if err := m.cfg.Store.Commit(ctx, changes); err != nil {
+		if err := m.store.Commit(ctx, changes); err != nil {
 			return fmt.Errorf("store the identities: %w", err)
 		}
 	}

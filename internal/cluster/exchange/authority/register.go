@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// The keys of the table ledger.Identity (docs/internals/identities.md#the-register).
+// The keys of Table (docs/internals/identities.md#the-register).
 const (
 	rootKey          = "authority"
 	nodePrefix       = "node/"       // followed by the fingerprint of the node's key
@@ -81,25 +81,36 @@ func hashOf(secret identity.Secret) string {
 	return hex.EncodeToString(sum[:])
 }
 
-func decode(records map[string][]byte) (*register, error) {
-	r := &register{nodes: map[identity.Fingerprint]*record{}, invitations: map[string]*invitation{}}
+func newRegister() *register {
+	return &register{nodes: map[identity.Fingerprint]*record{}, invitations: map[string]*invitation{}}
+}
+
+// decode returns the register of records that have passed the table's check.
+func decode(records ledger.Records) *register {
+	r := newRegister()
 	for key, value := range records {
-		var into any
-		if name, ok := strings.CutPrefix(key, nodePrefix); ok {
-			n := new(record)
-			r.nodes[identity.Fingerprint(name)], into = n, n
-		} else if hash, ok := strings.CutPrefix(key, invitationPrefix); ok {
-			i := new(invitation)
-			r.invitations[hash], into = i, i
-		} else if key == rootKey {
-			r.root = new(root)
-			into = r.root
-		}
-		if into != nil && json.Unmarshal(value, into) != nil {
-			return nil, fmt.Errorf("the record %.80q of %s is damaged; restore it from a backup", key, ledger.StorePath(ledger.Identity))
-		}
+		_ = r.add(key, value)
 	}
-	return r, nil
+	return r
+}
+
+// add decodes one record. It skips keys that it doesn't know.
+func (r *register) add(key string, value []byte) error {
+	if name, ok := strings.CutPrefix(key, nodePrefix); ok {
+		n := new(record)
+		r.nodes[identity.Fingerprint(name)] = n
+		return json.Unmarshal(value, n)
+	}
+	if hash, ok := strings.CutPrefix(key, invitationPrefix); ok {
+		i := new(invitation)
+		r.invitations[hash] = i
+		return json.Unmarshal(value, i)
+	}
+	if key == rootKey {
+		r.root = new(root)
+		return json.Unmarshal(value, r.root)
+	}
+	return nil
 }
 
 // changesFrom returns the records in which r differs from stored; nil values delete.

@@ -8,7 +8,6 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/identity"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -47,7 +46,7 @@ func refresh(own *identity.Holder, r *replica.Replica) error {
 		n         record
 	)
 	read := func(key string, into any) bool {
-		stored, ok := r.Get(ledger.Identity, key)
+		stored, ok := r.Get(Table.Name, key)
 		return ok && json.Unmarshal(stored.Value, into) == nil
 	}
 	self, _ := own.Self()
@@ -62,7 +61,7 @@ func refresh(own *identity.Holder, r *replica.Replica) error {
 // findToken returns the token of the newest migration that invites the named witness, or "".
 func findToken(r *replica.Replica, name string) string {
 	var newest invitation
-	for stored := range r.All(ledger.Identity) {
+	for stored := range r.All(Table.Name) {
 		var i invitation
 		if json.Unmarshal(stored.Value, &i) == nil && i.For == name && i.Created.After(newest.Created) {
 			newest = i

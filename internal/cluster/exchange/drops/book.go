@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"maps"
 	"slices"
 	"sync"
@@ -13,8 +12,6 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/confine"
-	"testudo/internal/platform/logging"
 )
 
 const (
@@ -80,17 +77,13 @@ type record struct {
 
 // Book remembers which drops have been announced. It opens its table with the first report.
 type Book struct {
-	Home     confine.Dir
-	Table    ledger.Table
-	Lease    ledger.Lease // nil unless the node is an elected master
+	Store    *ledger.Store // of Table or OwnTable
 	Announce func(context.Context, Loss) error
-	Log      *slog.Logger
 
 	mu       sync.Mutex
-	store    *ledger.Store
+	isLoaded bool
 	records  map[string]record // by agent ID
 	size     int               // of all records
-	failures logging.Recurring
 }
 
 // enter announces the new drops in r before it stores them, so a crash repeats an alert and loses none.
@@ -103,8 +96,8 @@ func (b *Book) enter(ctx context.Context, node string, r Report) error {
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.store == nil {
-		b.open(ctx)
+	if !b.isLoaded {
+		b.load(ctx)
 	}
 	old := b.records[key].Counts
 	added := r.since(old)
@@ -119,22 +112,23 @@ func (b *Book) enter(ctx context.Context, node string, r Report) error {
 
 	changes := b.makeRoom()
 	changes[key] = b.set(key, r.Counts)
-	err = b.store.Commit(context.WithoutCancel(ctx), changes)
-	b.warn(err)
+	_ = b.Store.Commit(context.WithoutCancel(ctx), changes) // the store raises a condition; an alert may come twice
 	return nil
 }
 
-func (b *Book) open(ctx context.Context) {
-	store, err := ledger.OpenStore(context.WithoutCancel(ctx), b.Home, b.Table, b.Lease) // the store works after an error too
-	b.warn(err)
-	store.SaveChangesSeparately()
-	b.store = store
-	b.records = map[string]record{}
-	for key, text := range store.All() {
-		r := record{size: len(text)}
-		b.warn(json.Unmarshal(text, &r))
-		b.records[key] = r
-		b.size += r.size
+// load adds the stored records. While the table is unreadable, the book works from memory.
+func (b *Book) load(ctx context.Context) {
+	stored, err := b.Store.Load(context.WithoutCancel(ctx))
+	b.isLoaded = err == nil
+	if b.records == nil {
+		b.records = map[string]record{}
+	}
+	for key, r := range ledger.DecodeJSON[record](stored) {
+		if _, isNewer := b.records[key]; !isNewer {
+			r.size = len(stored[key])
+			b.records[key] = r
+			b.size += r.size
+		}
 	}
 }
 
@@ -154,8 +148,8 @@ func (b *Book) set(key string, c Counts) []byte {
 }
 
 // makeRoom forgets the oldest tenth of a full book, and returns the changes for the store.
-func (b *Book) makeRoom() map[string][]byte {
-	changes := map[string][]byte{}
+func (b *Book) makeRoom() ledger.Records {
+	changes := ledger.Records{}
 	if b.size < maxBookBytes {
 		return changes
 	}
@@ -167,11 +161,4 @@ func (b *Book) makeRoom() map[string][]byte {
 		changes[key] = b.set(key, Counts{})
 	}
 	return changes
-}
-
-func (b *Book) warn(err error) {
-	if err != nil && !errors.Is(err, ledger.ErrDeposed) {
-		const message = "Can't keep the list of announced drops; an alert about an agent's dropped log lines may come twice."
-		b.failures.Fail(b.Log, slog.LevelWarn, message, slog.Any("error", err))
-	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -28,7 +27,7 @@ func newBook(t *testing.T, lease ledger.Lease, total *uint64) *Book {
 		}
 		return nil
 	}
-	return &Book{Home: home, Table: ledger.Drops, Lease: lease, Announce: announce, Log: slog.New(slog.DiscardHandler)}
+	return &Book{Store: ledgertest.Master(home, lease).Store(Table), Announce: announce}
 }
 
 type logs = map[string]Count
@@ -68,7 +67,7 @@ func TestBook_KeepsNoUnannouncedDrops(t *testing.T) {
 
 func TestBook_IsBounded(t *testing.T) {
 	b := newBook(t, nil, new(uint64))
-	b.open(t.Context())
+	b.load(t.Context())
 	for i := 0; b.size < maxBookBytes; i++ {
 		b.set(fmt.Sprint(i), Counts{strings.Repeat("x", maxReportBytes), fiveDrops.Logs})
 	}

@@ -129,7 +129,7 @@ func (s *Store) reopen(ctx context.Context, cause error) error {
 // moveAside renames the database and its -wal and -shm files, and returns the new name.
 // It deletes all but the newest damagedKept such databases.
 func moveAside(path string, now time.Time) (string, error) {
-	const mark = ".damaged-"
+	const mark = layout.DamagedInfix
 	aside := path + mark + now.UTC().Format("20060102T150405.000")
 	if err := sqlitedb.Rename(path, aside); err != nil {
 		return "", fmt.Errorf("move %s aside: %w", path, err)

@@ -25,9 +25,6 @@ import (
 )
 
 const (
-	stateRecord  = "state"
-	stateVersion = 1
-
 	maxKeys  = 8    // the current key and the previous ones; the master tries each on a new connection's hello
 	maxUsers = 4096 // recorded nodes; further nodes count only while they are connected
 
@@ -35,21 +32,6 @@ const (
 	// followTime is how long a worker may take after its hello to send cmdFollow.
 	followTime = 5 * time.Second
 )
-
-// state is the master's stored record. It is empty until a node connects with the key or the key is
-// rotated, so a cluster of joined nodes doesn't replicate the key.
-type state struct {
-	Version int             `json:"version"`
-	Keys    []string        `json:"keys"`              // the current key, then the previous ones
-	Rotated bool            `json:"rotated,omitempty"` // the current key is from a rotation, not from an edit
-	Users   map[string]user `json:"users"`             // by name; the masters are among them
-}
-
-// user is the record of a node that has a <key>.
-type user struct {
-	Key     string `json:"key"`               // the fingerprint of the key that it was last seen with
-	Follows bool   `json:"follows,omitempty"` // it takes a new key from the master
-}
 
 // link is a session that uses the shared key. Master.mu guards its fields.
 type link struct {
@@ -62,7 +44,7 @@ type link struct {
 type MasterConfig struct {
 	Name   string
 	Holder *Holder
-	Lease  ledger.Lease // nil on a fixed master
+	Tables *ledger.Tables
 
 	HasIdentity func(name string) bool // reports whether a node, which may be this one, has joined
 	Absent      func() []string        // returns the workers that should be connected but aren't
@@ -83,21 +65,18 @@ type Master struct {
 }
 
 // NewMaster reads the stored keys, and decides between them and the node's own <key>.
-func NewMaster(ctx context.Context, cfg MasterConfig) (_ *Master, err error) {
-	m := &Master{cfg: cfg, links: map[string]*link{}}
-	if m.store, err = ledger.OpenStore(ctx, cfg.Holder.home, ledger.SharedKey, cfg.Lease); err != nil {
+func NewMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
+	m := &Master{cfg: cfg, store: cfg.Tables.Store(Table), links: map[string]*link{}}
+	stored, err := m.store.Load(ctx)
+	if err != nil {
 		return nil, fmt.Errorf("open the shared keys: %w", err)
 	}
-	s := state{Version: stateVersion, Users: map[string]user{}}
-	if text := m.store.All()[stateRecord]; text != nil {
-		if json.Unmarshal(text, &s) != nil || s.Version != stateVersion || s.Users == nil || slices.ContainsFunc(s.Keys, isInvalidKey) {
-			return nil, fmt.Errorf("%s is damaged, or from a later Testudo", ledger.StorePath(ledger.SharedKey))
-		}
-	}
+	s := stateOf(stored)
 	if own := cfg.Holder.Text().Reveal(); len(s.Keys) > 0 && s.Keys[0] != own && m.prefersOwnKey(s) {
 		cfg.Log.Info("<key> in " + config.ConfPath + " isn't the key that the cluster has used so far; accepting only this <key> from now on.")
 		s.Keys, s.Rotated = slices.DeleteFunc([]string{own}, isInvalidKey), false
 	}
+	s.Restored = false
 	m.set(s)
 	return m, nil
 }
@@ -112,10 +91,10 @@ func fingerprint(key *wire.Key) string {
 }
 
 // prefersOwnKey reports whether the operator has edited this node's <key>. A <key> that differs
-// from the stored key may also be stale, because the node was off or has an identity.
+// from the stored key may also be stale, because the node was off, was restored, or has an identity.
 func (m *Master) prefersOwnKey(s state) bool {
 	own := m.cfg.Holder.Key()
-	if own == nil && m.cfg.Lease != nil {
+	if s.Restored || own == nil && m.cfg.Tables.Lease() != nil {
 		return false
 	}
 	if last, known := s.Users[m.cfg.Name]; known && last.Key != fingerprint(own) {
@@ -174,10 +153,10 @@ func (m *Master) observe() state {
 
 func (m *Master) commit(ctx context.Context, s state) error {
 	text, err := json.Marshal(s)
-	if stored := m.store.All()[stateRecord]; err != nil || bytes.Equal(text, stored) || stored == nil && len(s.Keys) == 0 {
+	if stored := m.store.Get(stateRecord); err != nil || bytes.Equal(text, stored) || stored == nil && len(s.Keys) == 0 {
 		return err
 	}
-	if err := m.store.Commit(ctx, map[string][]byte{stateRecord: text}); err != nil {
+	if err := m.store.Commit(ctx, ledger.Records{stateRecord: text}); err != nil {
 		return fmt.Errorf("store the shared keys: %w", err)
 	}
 	return nil

@@ -107,7 +107,7 @@ func (c *cluster) lead(name string, lease ledger.Lease) {
 	}
 	holder := c.holder(name)
 	m, err := NewMaster(c.t.Context(), MasterConfig{
-		Name: name, Holder: holder, Lease: lease, Log: c.log.Logger(),
+		Name: name, Holder: holder, Tables: ledgertest.Master(holder.home, lease), Log: c.log.Logger(),
 		HasIdentity: func(name string) bool { return slices.Contains(c.joined, name) },
 		Absent:      func() []string { return *cmp.Or(c.absent.Load(), new([]string)) }, Eligible: func() []string { return c.eligible },
 	})
@@ -262,6 +262,27 @@ func TestKey_EditedByHandWins(t *testing.T) {
 		c.lead("a", nil)
 		c.want("0 w:retired-")
 		c.wantKey("", "a")
+	})
+}
+
+func TestRotate_OutlastsARestore(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.lead("a", nil)
+		c.work("w")
+		backup := c.store.All()
+		c.ask(Request{Rotate: true, Key: second}, "0 w:current")
+		c.stop("a")
+
+		restored, _ := keepKeys(ledger.Restore{Present: c.store.All(), Backup: backup})
+		check.Must(t, c.store.Commit(t.Context(), restored))
+		c.edit("a", first) // ossec.conf goes back
+		c.lead("a", nil)
+		c.want("0 w:current")
+		c.wantKey(second, "a", "w")
+
+		c.edit("a", first) // now it is an operator's edit
+		c.lead("a", nil)
+		c.want("0 w:retired-")
 	})
 }
 
