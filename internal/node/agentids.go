@@ -11,15 +11,14 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// workerUsedIDs returns the exchange that tells the master which ids this worker has seen.
-func (s *roleRunner) workerUsedIDs(r *role) member.Exchange {
+// workerUsedIDs tells the master which ids this worker has seen.
+func (s *roleRunner) workerUsedIDs(context.Context, *role) (rolePart, error) {
 	w := &usedids.Worker{
 		Keys: s.keys, Log: s.taskLog("Enrolment"),
 		Load: func() int { return keystore.RecordedHighest(s.home) },
 		Save: func(ctx context.Context, highest int) error { return keystore.RecordHighest(ctx, s.home, highest) },
 	}
-	r.group.Add("highest agent id", w.Run)
-	return w
+	return rolePart{exchanges: []member.Exchange{w}, tasks: []task{{"highest agent id", w.Run}}}, nil
 }
 
 // forget deletes a removed agent's stay and tasks, so that the next holder of its id doesn't get them.

@@ -34,15 +34,16 @@ func newBackups(b *base) *backups {
 	return s
 }
 
-// addBackups adds the task that makes the daily backup, or that checks whether a standby could.
-func (s *roleRunner) addBackups(r *role) {
+// dailyBackup makes the daily backup on the master. On a worker it checks whether a standby could.
+func (s *roleRunner) dailyBackup(_ context.Context, r *role) (rolePart, error) {
 	if s.backups == nil {
-		return
+		return rolePart{}, nil
 	}
-	r.group.Add("daily backup", func(ctx context.Context) error {
+	run := func(ctx context.Context) error {
 		if r.master != nil {
 			return s.backups.RunMaster(ctx, r.health.Scope())
 		}
 		return s.backups.RunStandby(ctx, r.health.Scope(), func() bool { return s.election.view() != nil })
-	})
+	}
+	return rolePart{lateTasks: []task{{"daily backup", run}}}, nil
 }

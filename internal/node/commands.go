@@ -2,98 +2,67 @@ package node
 
 import (
 	"context"
+	"maps"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/functions/alertsearch"
-	"testudo/internal/cluster/exchange/authority"
-	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/fanout"
-	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/noderestart"
-	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/alertprune"
-	"testudo/internal/feature/confighistory"
-	"testudo/internal/feature/feedsync"
-	"testudo/internal/feature/ingesttoken"
-	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/drain"
 	"testudo/internal/node/failover"
 	"testudo/internal/node/statusview"
 )
 
-// operatorCommands lists the commands that a node takes from operators, on its local socket and
-// through package remotectl. Each needs a decision in member/restrict.go and in remotectl/table.go.
-var operatorCommands = []operator.Spec{
-	alertsearch.Command.Spec(),
-	authority.Command.Spec(),
-	balance.Command.Spec(),
-	drain.UploadCommand.Spec(),
-	drops.Command.Spec(),
-	failover.Command.Spec(),
-	feedsync.Command.Spec(),
-	confighistory.Command.Spec(),
-	alertcoverage.Command.Spec(),
-	alertprune.Command.Spec(),
-	statusview.ReceiptCommand.Spec(),
-	noderestart.Command.Spec(),
-	ingesttoken.Command.Spec(),
-	sharedkey.Command.Spec(),
-	sourcewatch.Command.Spec(),
-	health.Command.Spec(),
-	health.ForgetCommand.Spec(),
+// command is an operator's command in one role. A node takes it on its local socket, and through
+// package remotectl. Each needs a decision in member/restrict.go and in remotectl/table.go.
+type command struct {
+	operator.Spec
+	handle operator.Handler // nil if a worker relays or refuses the command, as its Spec says
 }
 
-// handlers returns the master's handlers of operators' commands.
-func (m *masterRole) handlers() operator.Handlers {
-	return operator.Handlers{
-		authority.Command.Name:     operator.Handle(authority.Command, m.authority.Handle),
-		balance.Command.Name:       operator.Handle(balance.Command, m.balance.Handle),
-		drops.Command.Name:         operator.Handle(drops.Command, m.drops.Handle),
-		feedsync.Command.Name:      operator.Handle(feedsync.Command, m.feeds.Handle),
-		confighistory.Command.Name: operator.Handle(confighistory.Command, m.history.Handle),
-		alertcoverage.Command.Name: operator.Handle(alertcoverage.Command, m.holdings.Handle),
-		alertprune.Command.Name:    operator.Handle(alertprune.Command, m.pruning.Handle),
-		noderestart.Command.Name:   operator.Handle(noderestart.Command, m.restarts.Handle),
-		ingesttoken.Command.Name:   operator.Handle(ingesttoken.Command, m.senders.Handle),
-		sharedkey.Command.Name:     operator.Handle(sharedkey.Command, m.sharedKey.Handle),
-		health.Command.Name:        m.reasons.Ask,
-		health.ForgetCommand.Name:  m.reasons.Forget,
-
-		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, m.sources.Handle),
-	}
+// answered returns a command that the role answers.
+func answered[R, A any](c operator.Command[R, A], answer func(context.Context, R) (A, error)) command {
+	return command{c.Spec(), operator.Handle(c, answer)}
 }
 
-// handlers returns a worker's handlers of operators' commands. A relayed command needs a line here
-// only if the worker does more than pass it on, such as standing in for a Wazuh master.
-func (w *workerRole) handlers(refuse operator.Handler) operator.Handlers {
-	h := operator.Handlers{
-		authority.Command.Name:    w.identities.Handle,
-		balance.Command.Name:      w.balance.Handle,
-		drops.Command.Name:        operator.Handle(drops.Command, w.drops.Handle),
-		feedsync.Command.Name:     operator.Handle(feedsync.Command, w.feeds.Handle),
-		health.Command.Name:       w.reasons.Ask,
-		health.ForgetCommand.Name: w.reasons.Forget,
+// leftToMaster returns a command that a worker relays or refuses.
+func leftToMaster[R, A any](c operator.Command[R, A]) command { return command{Spec: c.Spec()} }
 
-		sourcewatch.Command.Name: operator.Handle(sourcewatch.Command, w.sources.Handle),
-	}
-	for _, c := range operatorCommands {
-		switch {
-		case c.OnWorker == operator.Refused:
-			h[c.Name] = refuse
-		case c.OnWorker == operator.Relayed && h[c.Name] == nil:
-			h[c.Name] = w.relay.Handler(c.Name)
+// masterHandlers returns the handlers of the master's commands, and the exchange in which they answer
+// the commands that workers relay. That must be the last exchange, because it takes only the commands
+// that the others leave.
+func masterHandlers(commands []command) (operator.Handlers, fanout.Relayed) {
+	all, relayed := operator.Handlers{}, fanout.Relayed{}
+	for _, c := range commands {
+		all[c.Name] = c.handle
+		if c.OnWorker == operator.Relayed {
+			relayed[c.Name] = c.handle
 		}
 	}
-	return h
+	return all, relayed
 }
 
-// handlers returns the node's handlers of operators' commands. Most pass a request to the role that
-// is current at that moment. The others answer in any role, and outlast a change of role.
-func (n *instance) handlers() operator.Handlers {
+// workerHandlers returns the handlers of a worker's commands.
+func workerHandlers(commands []command, relay *fanout.Relay, refuse operator.Handler) operator.Handlers {
+	all := operator.Handlers{}
+	for _, c := range commands {
+		switch {
+		case c.handle != nil:
+			all[c.Name] = c.handle
+		case c.OnWorker == operator.Relayed:
+			all[c.Name] = relay.Handler(c.Name)
+		default:
+			all[c.Name] = refuse
+		}
+	}
+	return all
+}
+
+// ownHandlers returns the handlers that answer in any role, and outlast a change of role.
+func (n *instance) ownHandlers() operator.Handlers {
 	upload := func(ctx context.Context, _ struct{}) (drain.Uploaded, error) {
 		return drain.Upload(ctx, n.notify.pool.Hurry), nil // Late: n.notify is built later
 	}
@@ -102,7 +71,7 @@ func (n *instance) handlers() operator.Handlers {
 		n.notify.pool.Accept(r) // Late: n.notify is built later
 		return struct{}{}, nil
 	}
-	own := operator.Handlers{
+	return operator.Handlers{
 		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
@@ -112,32 +81,25 @@ func (n *instance) handlers() operator.Handlers {
 		statusview.ReceiptCommand.Name: operator.Handle(statusview.ReceiptCommand, accept),
 		noderestart.Command.Name:       noderestart.ServeLocal(n.cfg.Cluster.NodeName, n.restarts, n.roles.handler(noderestart.Command.Name)),
 	}
-	h := operator.Handlers{}
-	for _, c := range operatorCommands {
-		h[c.Name] = own[c.Name]
-		if h[c.Name] == nil {
-			h[c.Name] = n.roles.handler(c.Name)
-		}
-	}
-	return h
 }
 
-// remoteHandlers returns handlers, and the queries of the local socket that also work with --url.
-func (n *instance) remoteHandlers() operator.Handlers {
-	h := n.handlers()
-	h[localsock.GetNodes] = n.roles.getNodes
-	h[localsock.GetHealth] = n.roles.getHealth
-	h[localsock.GetStatus] = func(context.Context, []byte) ([]byte, error) { return n.metrics.MarshalJSON() }
-	return h
+// handlers returns the handlers of all operators' commands while the node has the role r. Each request
+// goes to the role that is current at that moment.
+func (n *instance) handlers(r *role) operator.Handlers {
+	all := operator.Handlers{}
+	for name := range r.commands.Operator {
+		all[name] = n.roles.handler(name)
+	}
+	maps.Copy(all, n.ownHandlers())
+	return all
 }
 
-// relayedTo returns the exchange in which the master's handlers answer the commands that workers pass on.
-func relayedTo(master operator.Handlers) fanout.Relayed {
-	relayed := fanout.Relayed{}
-	for _, c := range operatorCommands {
-		if c.OnWorker == operator.Relayed {
-			relayed[c.Name] = master[c.Name]
-		}
-	}
-	return relayed
+// answerRemote runs a command for package remotectl, or a query of the local socket that also works
+// with --url.
+func (n *instance) answerRemote(ctx context.Context, name string, request []byte) ([]byte, error) {
+	all := n.handlers(n.roles.latest())
+	all[localsock.GetNodes] = n.roles.getNodes
+	all[localsock.GetHealth] = n.roles.getHealth
+	all[localsock.GetStatus] = func(context.Context, []byte) ([]byte, error) { return n.metrics.MarshalJSON() }
+	return all.Answer(ctx, name, request)
 }

@@ -1,39 +1,37 @@
 package node
 
 import (
+	"slices"
 	"testing"
 
 	"testudo/internal/cluster/transport/member"
-	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/installation/config"
 	"testudo/internal/node/remotectl"
+	"testudo/internal/platform/sorted"
 )
 
+// TestCommands_HaveDecisions checks the operators' commands of a master and a worker.
 func TestCommands_HaveDecisions(t *testing.T) {
-	for _, c := range operatorCommands {
-		if !member.HasDecisionOn(c.Name) {
-			t.Errorf("may a joined worker send %s? Put it in one of the two lists of member/restrict.go", c.Name)
-		}
-		if !remotectl.HasDecisionOn(c.Name) {
-			t.Errorf("who may send %s with --url? Put it in one of the two lists of remotectl/table.go", c.Name)
-		}
-		if _, err := wire.AppendFrame(nil, nil, wire.Frame{Command: c.Name}); err != nil {
-			t.Errorf("%s can't be sent: %v", c.Name, err)
-		}
+	t.Parallel()
+	var names [][]string
+	for _, role := range []config.Role{config.Master, config.Worker} {
+		n := newShapeHome(t, role).build("")
+		names = append(names, sorted.Keys(n.handlers(n.roles.latest())))
+		n.Close()
 	}
-}
-
-func TestCommands_MatchTheirHandlers(t *testing.T) {
-	master, worker := new(masterRole).handlers(), new(workerRole).handlers(nil)
-	for _, c := range operatorCommands {
-		needsMaster := c.OnWorker != operator.Answered || worker[c.Name] != nil
-		if hasHandler := master[c.Name] != nil; hasHandler != needsMaster {
-			t.Errorf("%s has a handler in only one role", c.Name)
-		}
-		delete(master, c.Name)
-		delete(worker, c.Name)
+	if !slices.Equal(names[0], names[1]) {
+		t.Errorf("a master has the commands %q, and a worker %q; give both roles' parts the same", names[0], names[1])
 	}
-	if len(master)+len(worker) > 0 {
-		t.Errorf("operatorCommands lacks %v and %v", master, worker)
+	for _, name := range names[0] {
+		if !member.HasDecisionOn(name) {
+			t.Errorf("may a joined worker send %s? Put it in one of the two lists of member/restrict.go", name)
+		}
+		if !remotectl.HasDecisionOn(name) {
+			t.Errorf("who may send %s with --url? Put it in one of the two lists of remotectl/table.go", name)
+		}
+		if _, err := wire.AppendFrame(nil, nil, wire.Frame{Command: name}); err != nil {
+			t.Errorf("%s can't be sent: %v", name, err)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/notify/mail"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/alertprune"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
@@ -56,6 +57,16 @@ func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliverie
 // pruner returns this node's end of "testudo alerts prune". Late: b.oldLogs is set by newDaily.
 func (b *base) pruner() alertprune.Node {
 	return alertprune.Node{Name: b.cfg.Cluster.NodeName, Keeper: b.oldLogs.Load}
+}
+
+// masterPruning carries "alerts prune" to all nodes.
+func (s *roleRunner) masterPruning(_ context.Context, r *role) (rolePart, error) {
+	end := &alertprune.Master{Own: s.pruner(), Cluster: r.master.cluster}
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(alertprune.Command, end.Handle)}}, nil
+}
+
+func (s *roleRunner) workerPruning(context.Context, *role) (rolePart, error) {
+	return rolePart{exchanges: []member.Exchange{s.pruner()}, commands: []command{leftToMaster(alertprune.Command)}}, nil
 }
 
 // sizeLimit returns retention.max_size, if the node enforces it.

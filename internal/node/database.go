@@ -59,13 +59,13 @@ type database struct {
 
 	// ready reports whether the database matches client.keys and etc/shared.
 	ready func() bool
-	// lead switches the database to the master role (see takeOver), and follow to the
+	// lead switches the database to the master role (see masterKeys), and follow to the
 	// worker role.
 	lead   func(ctx context.Context, lease ledger.Lease, keysReplicated bool) error
 	follow func()
 	// activeAgents returns a provider of active-agent counts that answers from memory. With
-	// an external database, it adds a task to the master's role to refresh the counts.
-	activeAgents func(*role) nodeinfo.Agents
+	// an external database, it also returns the master's task that refreshes them.
+	activeAgents func() (nodeinfo.Agents, []task)
 
 	// The remaining fields are zero if the database is external. Wazuh's daemons then do the
 	// work that needs them.
@@ -142,10 +142,9 @@ func (db *database) useExternal(b *base) {
 	db.infoSource, db.infoSink, db.groupSource, db.groupSink = external, external, external, external
 	db.ready = func() bool { return true }
 	db.lead, db.follow = func(context.Context, ledger.Lease, bool) error { return nil }, func() {}
-	db.activeAgents = func(r *role) nodeinfo.Agents {
+	db.activeAgents = func() (nodeinfo.Agents, []task) {
 		tally := nodeinfo.NewTally(external.CountAgents, b.taskLog("Database"))
-		r.group.Add("agents of other nodes", tally.Run)
-		return tally
+		return tally, []task{{"agents of other nodes", tally.Run}}
 	}
 }
 
@@ -159,7 +158,7 @@ func (db *database) useEmbedded(b *base) {
 	db.infoSource, db.infoSink = store, storeadapter.InfoSink{Store: store, Complete: db.ready}
 	db.groupSource, db.groupSink = store, store
 	db.lead, db.follow = db.takeOver, store.Follow
-	db.activeAgents = func(*role) nodeinfo.Agents { return store }
+	db.activeAgents = func() (nodeinfo.Agents, []task) { return store, nil }
 	db.show(snapshotOf("agent_data", db.inventory.Status))
 }
 

@@ -1,10 +1,12 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/node/drain"
 	"testudo/internal/node/services"
@@ -37,4 +39,22 @@ func newDrain(
 	s.apply = keeper.Apply
 	s.run("count of agents", keeper.Run)
 	return s
+}
+
+// masterBalance drains nodes, and spreads the agents over the others.
+func (s *roleRunner) masterBalance(_ context.Context, r *role) (rolePart, error) {
+	end := balance.NewMaster(balance.MasterConfig{
+		Cluster: r.master.cluster, Node: s.agentPort, HasHAProxy: s.cfg.Cluster.HAProxy.Enabled(), Log: s.taskLog("Agents"),
+		Recalls: func() bool { return s.current().Testudo.AutoRebalance },
+	})
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		lateTasks: []task{{"balance of agents", end.Run}},
+		commands:  []command{answered(balance.Command, end.Handle)},
+	}, nil
+}
+
+func (s *roleRunner) workerBalance(context.Context, *role) (rolePart, error) {
+	end := &balance.Worker{Name: s.cfg.Cluster.NodeName, Node: s.agentPort}
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{{balance.Command.Spec(), end.Handle}}}, nil
 }

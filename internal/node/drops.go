@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/dropwatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
@@ -35,10 +36,7 @@ func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
 		return err
 	}
 	defer call.done()
-	if call.master != nil {
-		return call.master.drops.Report(ctx, r)
-	}
-	return call.worker.drops.Report(ctx, r)
+	return call.reportDrops(ctx, r)
 }
 
 func (s *roleRunner) dropBook(store *ledger.Store) *drops.Book {
@@ -48,10 +46,14 @@ func (s *roleRunner) dropBook(store *ledger.Store) *drops.Book {
 	return &drops.Book{Store: store, Announce: announce}
 }
 
-func (s *roleRunner) masterDrops(r *role) *drops.Master {
-	return &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(r.tables.Store(drops.Table))}
+func (s *roleRunner) masterDrops(_ context.Context, r *role) (rolePart, error) {
+	end := &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(r.tables.Store(drops.Table))}
+	r.reportDrops = end.Report
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
 }
 
-func (s *roleRunner) workerDrops() *drops.Worker {
-	return &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(s.ownTables.Store(drops.OwnTable))}
+func (s *roleRunner) workerDrops(_ context.Context, r *role) (rolePart, error) {
+	end := &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(s.ownTables.Store(drops.OwnTable))}
+	r.reportDrops = end.Report
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
 }

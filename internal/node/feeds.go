@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/installation/config"
 )
@@ -29,7 +30,28 @@ func newFeeds(b *base) *feedService {
 	return s
 }
 
-// feedSupplier adds the task that downloads feeds to a role.
+// masterFeeds downloads the feeds, and sends them to the workers.
+func (s *roleRunner) masterFeeds(_ context.Context, r *role) (rolePart, error) {
+	supplier := s.feedSupplier(r)
+	end := feedsync.NewMaster(supplier, r.master.cluster)
+	return feedsPart(supplier, end, answered(feedsync.Command, end.Handle)), nil
+}
+
+// workerFeeds takes the master's feeds. It downloads them only if the master runs Wazuh.
+func (s *roleRunner) workerFeeds(_ context.Context, r *role) (rolePart, error) {
+	supplier := s.feedSupplier(r)
+	end := feedsync.NewWorker(supplier)
+	return feedsPart(supplier, end, answered(feedsync.Command, end.Handle)), nil
+}
+
+func feedsPart(supplier *feedsync.Supplier, end member.Exchange, c command) rolePart {
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		tasks:     []task{{"downloads of feeds", supplier.Run}},
+		commands:  []command{c},
+	}
+}
+
 func (s *roleRunner) feedSupplier(r *role) *feedsync.Supplier {
 	supplier := &feedsync.Supplier{
 		Store:     s.feeds,
@@ -41,7 +63,6 @@ func (s *roleRunner) feedSupplier(r *role) *feedsync.Supplier {
 	if s.db.store == nil {
 		supplier.Systems = s.db.externalSystems()
 	}
-	r.group.Add("downloads of feeds", supplier.Run)
 	return supplier
 }
 

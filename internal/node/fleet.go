@@ -6,10 +6,10 @@ import (
 	"testudo/internal/feature/feedsync"
 )
 
-// fleet builds a role's answers about all agents. r.hosts must be set.
-func (s *roleRunner) fleet(r *role) *fleetapi.API {
+// fleet builds a role's answers about all agents.
+func (s *roleRunner) fleet(hosts fleetapi.Hosts) *fleetapi.API {
 	return fleetapi.New(fleetapi.Config{
-		Agents: s.functions.agents, Hosts: r.hosts, Scanning: &s.scanning, Accepted: s.accepted, Audit: s.audit.trail,
+		Agents: s.functions.agents, Hosts: hosts, Scanning: &s.scanning, Accepted: s.accepted, Audit: s.audit.trail,
 		IsOld: s.isOldFeed,
 	})
 }

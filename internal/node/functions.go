@@ -19,7 +19,6 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/webui/clusterview"
-	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/installation/config"
@@ -62,7 +61,7 @@ type nodeState interface {
 
 func newFunctions(
 	b *base, files *files, db *database, tokens *auth.Service,
-	state nodeState, calls dapi.Caller, handlers operator.Handlers,
+	state nodeState, calls dapi.Caller, answer remotectl.Answer,
 ) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
@@ -86,7 +85,7 @@ func newFunctions(
 		moduleapi.New(modules),
 		mitreapi.New(mitreapi.Config{Home: cfg.Home, Release: b.releases.presented}),
 	}
-	commands := remotectl.New(b.current, handlers, b.options.Doctor)
+	commands := remotectl.New(b.current, answer, b.options.Doctor)
 	s.parts = append(s.parts, commands)
 	s.run("remote commands", commands.Run)
 	s.addAlertStore(b, agents, state.analyser)

@@ -35,9 +35,9 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	round := func(ctx context.Context) (health.Assessment, health.Duty) {
 		r := roles.latest() // only once, because the role can change at any time
 		if r.worker != nil {
-			return r.worker.reasons.Round(ctx)
+			return r.worker.diagnosis.Round(ctx)
 		}
-		return r.master.reasons.Own(), health.Duty{}
+		return r.master.diagnosis.Own(), health.Duty{}
 	}
 	s.run("own alerts", func(ctx context.Context) error {
 		return healthalert.WatchNode(ctx, b.alarmConfig(b.ownTables, events.Submit), round)
@@ -59,17 +59,6 @@ func (b *base) alarmConfig(tables *ledger.Tables, submit func(context.Context, [
 	return healthalert.Config{Tables: tables, Submit: submit, Log: b.taskLog("Health")}
 }
 
-// masterAlarms makes a master raise the alerts about its cluster.
-func (s *roleRunner) masterAlarms(r *role) {
-	takeover := healthalert.Takeover{SawLoss: s.lostMaster.Load()}
-	if own := s.election.controller.Replica(); own != nil {
-		takeover.Changes = own.Status().Changes
-	}
-	r.group.Add("alerts about the cluster", func(ctx context.Context) error {
-		return healthalert.WatchCluster(ctx, s.alarmConfig(r.tables, s.submit), takeover, r.master.reasons.Round)
-	})
-}
-
 // noteParting remembers how this node's last master has left.
 func (s *roleRunner) noteParting(p member.Parting) {
 	if p != member.NeverMet {
@@ -80,10 +69,10 @@ func (s *roleRunner) noteParting(p member.Parting) {
 // announceStop tells the role's peers that the node stops on purpose.
 func (r *role) announceStop(ctx context.Context) {
 	if r.master != nil {
-		r.master.holdings.Flush(ctx)
+		r.master.coverage.Flush(ctx)
 		r.master.member.AnnounceStop(ctx)
 	} else {
-		r.worker.holdings.Flush(ctx)
+		r.worker.coverage.Flush(ctx)
 		r.worker.member.AnnounceStop(ctx)
 	}
 }
@@ -91,7 +80,7 @@ func (r *role) announceStop(ctx context.Context) {
 // reports returns the reports on all nodes, as this role knows them.
 func (r *role) reports(ctx context.Context) []health.Report {
 	if r.master != nil {
-		return r.master.reasons.Reports(ctx)
+		return r.master.diagnosis.Reports(ctx)
 	}
-	return r.worker.reasons.Reports(ctx)
+	return r.worker.diagnosis.Reports(ctx)
 }

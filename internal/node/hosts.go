@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/db/hostfacts"
+	"testudo/internal/api/functions"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/hostcopy"
 	"testudo/internal/installation/agent"
@@ -59,8 +60,8 @@ func (db *database) ownHosts() hostcopy.Source {
 	return db.hosts.Entries
 }
 
-// masterHosts sets r.hosts, and returns the master's end of the exchange of hosts' facts.
-func (s *roleRunner) masterHosts(r *role) member.Exchange {
+// masterHosts copies the facts of all nodes' agents to the master, which answers questions about the fleet.
+func (s *roleRunner) masterHosts(_ context.Context, r *role) (rolePart, error) {
 	end := hostcopy.NewMaster(hostcopy.MasterConfig{
 		Cluster:  r.master.cluster,
 		Own:      s.db.ownHosts(),
@@ -76,9 +77,11 @@ func (s *roleRunner) masterHosts(r *role) member.Exchange {
 		},
 		Holder: s.holderOf,
 	})
-	r.hosts = end
-	r.group.Add("copies of hosts' facts", end.Run)
-	return end
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		tasks:     []task{{"copies of hosts' facts", end.Run}},
+		functions: []functions.Part{s.fleet(end)},
+	}, nil
 }
 
 // holderOf implements hostcopy.MasterConfig.Holder with the hash of the agent's key.
@@ -95,9 +98,8 @@ func (s *roleRunner) holderOf(id agent.ID) uint64 {
 	return uint64(agentdb.HashKey(key.Secret.Reveal()))
 }
 
-// workerHosts sets r.hosts, and returns a worker's end of the exchange of hosts' facts.
-func (s *roleRunner) workerHosts(r *role) member.Exchange {
+// workerHosts gives the master the facts of this node's agents.
+func (s *roleRunner) workerHosts(context.Context, *role) (rolePart, error) {
 	end := hostcopy.Worker{Name: s.cfg.Cluster.NodeName, Own: s.db.ownHosts()}
-	r.hosts = end
-	return end
+	return rolePart{exchanges: []member.Exchange{end}, functions: []functions.Part{s.fleet(end)}}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/web/operation"
 	"testudo/internal/api/webui"
 	"testudo/internal/installation/config"
+	"testudo/internal/node/remotectl"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -54,6 +55,7 @@ func newHTTPAPI(
 		Calls: calls, Tokens: tokens, Alerts: s.alerts, Audit: audit.trail, Log: b.taskLog("API"), Node: name, Home: dir, Cluster: !b.isAlone(),
 		Nodes: roles.nodeNames, TestudoMaster: roles.masterIsTestudo, IsMaster: b.isMaster.Load,
 		Experimental: cfg.API.Experimental, Timeout: cfg.API.RequestTimeout(), Release: b.releases.presented,
+		Commands: remotectl.ChangeOf,
 	})
 	var rules webui.Analysis
 	if events.analyser != nil {

@@ -11,12 +11,13 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/authority"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 )
 
 // masterAuthority builds the master's end of the exchange of identities.
-func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (err error) {
+func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (p rolePart, err error) {
 	m, cluster := r.master, &s.cfg.Cluster
 	m.authority, err = authority.OpenMaster(ctx, authority.MasterConfig{
 		Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Tables: r.tables,
@@ -29,10 +30,13 @@ func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (err error) {
 		Log:          s.log, Health: r.health,
 	})
 	if err != nil {
-		return fmt.Errorf("open the nodes' identities: %w", err)
+		return p, fmt.Errorf("open the nodes' identities: %w", err)
 	}
-	r.group.Add("identities", m.authority.Run)
-	return nil
+	return rolePart{
+		exchanges: []member.Exchange{m.authority},
+		tasks:     []task{{"identities", m.authority.Run}},
+		commands:  []command{answered(authority.Command, m.authority.Handle)},
+	}, nil
 }
 
 // canInvite returns an error if this master can't take nodes in the given role.
@@ -110,14 +114,19 @@ func (s *roleRunner) revoke(ctx context.Context, m *masterRole, name string) (id
 }
 
 // workerAuthority builds the worker's end of the exchange of identities.
-func (s *roleRunner) workerAuthority(r *role) *authority.Worker {
+func (s *roleRunner) workerAuthority(_ context.Context, r *role) (rolePart, error) {
 	cluster := &s.cfg.Cluster
-	return authority.NewWorker(authority.WorkerConfig{
+	end := authority.NewWorker(authority.WorkerConfig{
 		Name: cluster.NodeName, Own: s.identity, Bind: cluster.BindAddr, Port: cluster.Port,
 		Via:     func() string { return r.worker.member.Route().Address },
 		Differs: r.worker.settings.Differences, Migrate: s.migrate,
 		Log: s.log, Health: r.health,
 	})
+	r.worker.identities = end
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		commands:  []command{{authority.Command.Spec(), end.Handle}},
+	}, nil
 }
 
 // migrate implements authority.WorkerConfig.Migrate.

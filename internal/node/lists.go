@@ -1,14 +1,16 @@
 package node
 
 import (
+	"context"
+
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/feature/listrefresh"
 	"testudo/internal/installation/config"
 )
 
-// masterLists adds the task that refreshes lists from their URLs.
-func (s *roleRunner) masterLists(r *role) {
+// masterLists refreshes lists from their URLs.
+func (s *roleRunner) masterLists(_ context.Context, r *role) (rolePart, error) {
 	lists := &listrefresh.Refresher{
 		Home: s.home, Transport: s.options.Downloads, Health: r.health, Log: s.taskLog("Lists"),
 		Sources: func() []config.ListSource { return s.current().Testudo.Lists },
@@ -16,5 +18,5 @@ func (s *roleRunner) masterLists(r *role) {
 			return ruleset.Room(s.cfg.Home, analyser.RulesetSettings(&s.current().Analysis), file)
 		},
 	}
-	r.group.Add("lists from URLs", lists.Run)
+	return rolePart{lateTasks: []task{{"lists from URLs", lists.Run}}}, nil
 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"net"
 	"time"
 
@@ -8,11 +9,11 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// masterHAProxy adds the task that manages the load balancer, if the configuration asks for it.
-func (s *roleRunner) masterHAProxy(r *role) {
+// masterHAProxy manages the load balancer, if the configuration asks for it.
+func (s *roleRunner) masterHAProxy(_ context.Context, r *role) (rolePart, error) {
 	settings := s.cfg.Cluster.HAProxy
 	if !settings.Enabled() {
-		return
+		return rolePart{}, nil
 	}
 	log := s.log.With(logging.Tag("HAPHelper"))
 	if settings.AgentPort == 0 {
@@ -22,12 +23,12 @@ func (s *roleRunner) masterHAProxy(r *role) {
 		Settings: settings, Home: s.cfg.Home, Self: s.cfg.Cluster.NodeName, Cluster: s.balanced(r),
 		Grace: s.cfg.Intervals.Worker.ConnectionRetry + 2*time.Second, Log: log, Health: r.health, Metrics: s.metrics,
 	})
-	r.group.Add("HAProxy", r.master.haproxy.Run)
+	return rolePart{lateTasks: []task{{"HAProxy", r.master.haproxy.Run}}}, nil
 }
 
 // balanced returns the cluster's nodes and API in the form that package haproxy needs.
 func (s *roleRunner) balanced(r *role) haproxy.APICluster {
-	return haproxy.APICluster{Calls: r.requests, List: func() []haproxy.Node { return s.balancedNodes(r.master) }}
+	return haproxy.APICluster{Calls: r, List: func() []haproxy.Node { return s.balancedNodes(r.master) }}
 }
 
 // balancedNodes returns the nodes to which HAProxy should send agents. A master-eligible

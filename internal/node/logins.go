@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"time"
 
 	analyser "testudo/internal/analysis/service"
@@ -30,22 +31,23 @@ func (q *loginQueue) IsSending() bool {
 	return q.base.isWorker() && !q.base.isAlone() && !q.IsRefused()
 }
 
-// masterEnd returns the exchange that receives the workers' logins, or none if q is nil.
-func (q *loginQueue) masterEnd() []member.Exchange {
+// masterLogins receives the workers' logins.
+func (s *roleRunner) masterLogins(context.Context, *role) (rolePart, error) {
+	q := s.logins
 	if q == nil {
-		return nil
+		return rolePart{}, nil
 	}
 	q.Drain() // this node has counted them already
 	count := func(records [][]byte, skew time.Duration) ([][]byte, error) {
 		return q.analyser().CountLogins(records, skew)
 	}
-	return []member.Exchange{correlation.NewLoginMaster(count)}
+	return rolePart{exchanges: []member.Exchange{correlation.NewLoginMaster(count)}}, nil
 }
 
-// workerEnd returns the exchange that sends this worker's logins, or none if q is nil.
-func (q *loginQueue) workerEnd() []member.Exchange {
-	if q == nil {
-		return nil
+// workerLogins sends this worker's logins to the master.
+func (s *roleRunner) workerLogins(context.Context, *role) (rolePart, error) {
+	if s.logins == nil {
+		return rolePart{}, nil
 	}
-	return []member.Exchange{q.LoginWorker}
+	return rolePart{exchanges: []member.Exchange{s.logins.LoginWorker}}, nil
 }

@@ -42,11 +42,14 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 
 // term implements monitor.Config.Term.
 func (s *roleSwitch) term() (sent *ledger.Store, isMaster bool) {
-	m := s.master()
-	if m == nil || m.lease == nil {
-		return nil, m != nil
+	r := s.latest()
+	if r == nil || r.hasEnded() || r.master == nil {
+		return nil, false
 	}
-	return m.tables.Store(monitor.Table), true
+	if r.tables.Lease() == nil {
+		return nil, true
+	}
+	return r.tables.Store(monitor.Table), true
 }
 
 // newLastStates builds the service with which a master that stops sends its workers the agents'

@@ -7,7 +7,7 @@
 // A node is the master or a worker, and can change between the two while it runs. The
 // files about that are:
 //   - role.go, which builds, runs and closes a role;
-//   - master.go and worker.go, with masterapi.go and workerapi.go, for the parts of each;
+//   - master.go and worker.go, which list the parts of each (rolepart.go);
 //   - roleswitch.go and rolecalls.go, through which the services reach the current role.
 package node
 
@@ -210,7 +210,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 	n.db.observe(n.election.controller.Feed())
 
 	// Late: n reports on the listener, analysis and HTTP API, which are built later.
-	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.remoteHandlers())
+	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.answerRemote)
 	n.add(n.functions)
 	n.sightings = newSightingQueue(b, n.analyser) // Late: n.analysis is built later
 	n.logins = newLoginQueue(b, n.analyser)
@@ -248,7 +248,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		return err
 	}
 
-	n.local, err = newLocalSocket(b, n.functions, roles, n.handlers())
+	n.local, err = newLocalSocket(b, n.functions, roles, n.handlers)
 	n.add(n.local)
 	return err
 }

@@ -45,10 +45,11 @@ const versionKey = "version"
 // because the node may have missed a change while it was a standby. If the node's version
 // is fixed by its configuration, masterVersion instead commits that version to the ledger,
 // where the next master finds it. It must run before the first master imports its keys.
-func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) error {
+func (s *roleRunner) masterVersion(ctx context.Context, r *role) (none rolePart, _ error) {
 	s.releases.chooser.ForgetMaster()
+	lease := r.tables.Lease()
 	if lease == nil {
-		return nil
+		return none, nil
 	}
 	record, _ := lease.Get(ledger.Cluster, versionKey)
 	last, err := wazuhversion.Parse(string(record.Value))
@@ -59,9 +60,9 @@ func (s *roleRunner) masterVersion(ctx context.Context, lease ledger.Lease) erro
 	case err == nil && s.releases.chooser.IsAuto():
 		s.releases.chooser.Learn(last, wazuhversion.FromElection)
 	case err == nil && own != last, err != nil && own != wazuhversion.Baseline:
-		return commitVersion(lease)(ctx, own)
+		return none, commitVersion(lease)(ctx, own)
 	}
-	return nil
+	return none, nil
 }
 
 // commitVersion returns the function that writes the cluster's version to the ledger, or nil

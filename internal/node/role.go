@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,7 +14,6 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/drops"
@@ -49,24 +49,25 @@ type role struct {
 	master *masterRole // nil on a worker
 	worker *workerRole // nil on the master
 
-	tables *ledger.Tables
+	tables *ledger.Tables // the small tables; Lease returns an elected master's lease
 	group  *lifecycle.Group
 	health *status.Board // the node's health board, scoped so that closeRole can clear this role's conditions
 
 	// Each role has its own implementation of these parts.
-	hasFiles  func() bool  // reports whether the home has the cluster's files
-	registrar keyRegistrar // nil if enrolment is external
-	requests  requests
-	commands  localsock.Commands
-	nodeNames func(context.Context) ([]string, error) // returns the names of the master and the connected workers
-	survey    *clusterview.Service
-	hosts     fleetapi.Hosts
-	section   func() *config.Cluster
+	hasFiles    func() bool  // reports whether the home has the cluster's files
+	registrar   keyRegistrar // nil if enrolment is external
+	requests    requests
+	commands    localsock.Commands
+	nodeNames   func(context.Context) ([]string, error) // returns the names of the master and the connected workers
+	survey      *clusterview.Service
+	section     func() *config.Cluster
+	reportDrops func(context.Context, drops.Report) error
 
 	life    context.Context // ends when the role stops taking calls
 	end     context.CancelFunc
 	calls   sync.WaitGroup // calls under way; see roleSwitch
 	closing sync.Once
+	closers []func() // of the parts; called in reverse order
 }
 
 // requests is the part of the distributed API that [dapi.Master] and [dapi.Worker] have
@@ -82,6 +83,9 @@ type keyRegistrar interface {
 	Register(ctx context.Context, r enrolment.Request, from string) (*registrar.Registration, error)
 	Answer(ctx context.Context, message []byte) []byte
 }
+
+// Call implements dapi.Caller, for the parts that are built before r.requests.
+func (r *role) Call(ctx context.Context, q *dapi.Request) dapi.Answer { return r.requests.Call(ctx, q) }
 
 // awaitCalls waits until the role's running calls and API functions have finished. The role
 // must already be withdrawn (see roleSwitch.withdraw).
@@ -191,7 +195,7 @@ func (s *roleRunner) buildRole(ctx context.Context, spec roleSpec) (_ *role, err
 	r := &role{name: s.roleName(), group: lifecycle.New(s.log), health: s.health.Scope(), section: s.clusterSection}
 	r.life, r.end = context.WithCancel(context.Background())
 	r.tables = s.roleTables(r, spec)
-	r.group.Add("tables", r.tables.Run)
+	r.addTasks(task{"tables", r.tables.Run})
 	if spec.master {
 		err = s.buildMaster(ctx, r, spec)
 	} else {
@@ -234,8 +238,8 @@ func (s *roleRunner) closeRole(r *role) {
 	r.closing.Do(func() {
 		s.roles.withdraw(r)
 		r.awaitCalls()
-		if r.master != nil {
-			s.closeMaster(r.master)
+		for _, release := range slices.Backward(r.closers) {
+			release()
 		}
 		if r.worker != nil && r.worker.member != nil {
 			s.noteParting(r.worker.member.MasterParting())

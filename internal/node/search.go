@@ -9,8 +9,10 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
+	"testudo/internal/api/functions"
 	"testudo/internal/api/functions/alertapi"
-	"testudo/internal/api/functions/inbox"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -98,46 +100,48 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.run("index of alerts", b.alertIndex.Run)
 }
 
-// masterHoldings builds the master's record of which node holds which alerts.
-func (s *roleRunner) masterHoldings(ctx context.Context, r *role) {
+// masterSearch builds the search in all nodes' alerts, and the record of which node holds which.
+func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error) {
 	m := r.master
 	s.functions.bucket.Recheck()
-	m.holdings = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
+	m.coverage = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
 		Shelf: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Tables: r.tables,
 		Cluster: m.cluster, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
-	if len(m.holdings.Inherited()) == 0 {
-		return
+	if len(m.coverage.Inherited()) > 0 {
+		if err := r.tables.NotePromotion(ctx); err != nil {
+			s.log.Warn("Can't record this worker's promotion, so answers may not say which changes it has cost.", "error", err)
+		}
 	}
-	if err := r.tables.NotePromotion(ctx); err != nil {
-		s.log.Warn("Can't record this worker's promotion, so answers may not say which changes it has cost.", "error", err)
+	search := alertapi.Functions{
+		Store:  s.functions.alerts,
+		Nodes:  func() []alertapi.Node { return alertNodes(m.cluster) },
+		Losses: m.coverage.Losses,
+		Saved:  m.coverage.Saved,
 	}
+	return rolePart{
+		exchanges: []member.Exchange{m.coverage},
+		lateTasks: []task{{"record of alerts", m.coverage.Run}},
+		commands:  []command{answered(alertcoverage.Command, m.coverage.Handle)},
+		functions: []functions.Part{search},
+	}, nil
 }
 
-// masterInbox builds the master's record of who deals with which alerts.
-func (s *roleRunner) masterInbox(r *role) {
-	f := s.functions
-	r.master.inbox = inbox.NewBook(inbox.Config{
-		Home:     s.home,
-		Tables:   r.tables,
-		Visible:  f.alerts.VisibleTo,
-		IsFormer: s.holders.IsFormer,
-		Log:      s.taskLog("Inbox"),
-		RetentionDays: func() int {
-			if s.current().Testudo.Retention.MaxSize.IsSet() { // it can delete any past day
-				return 1
-			}
-			return retentiondelay.DaysInForce(s.current(), false)
-		},
-		OldestAlert: func(ctx context.Context) time.Time {
-			everywhere := alertapi.ClusterConfig{
-				Node:    s.cfg.Cluster.NodeName,
-				Calls:   r.requests,
-				Indexer: f.indexed,
-				Bucket:  f.bucket,
-			}
-			return alertapi.NewCluster(everywhere).OldestAlert(ctx)
-		},
-	})
-	f.alerts.UseInbox(r.master.inbox)
+func (s *roleRunner) workerSearch(_ context.Context, r *role) (rolePart, error) {
+	r.worker.coverage = &alertcoverage.Worker{Shelf: s.functions.shelf, Home: s.home}
+	return rolePart{
+		exchanges: []member.Exchange{r.worker.coverage},
+		commands:  []command{leftToMaster(alertcoverage.Command)},
+		functions: []functions.Part{alertapi.Functions{Store: s.functions.alerts}},
+	}, nil
+}
+
+// alertNodes returns the nodes that a search for alerts must cover.
+func alertNodes(c *fanout.Cluster) []alertapi.Node {
+	nodes := []alertapi.Node{{Name: c.Self, Connected: true, Testudo: true}}
+	for _, name := range c.Names()[1:] {
+		s := c.Session(name)
+		nodes = append(nodes, alertapi.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
+	}
+	return nodes
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"testudo/internal/analysis/input/httpinput"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/ingesttoken"
 )
 
@@ -13,18 +14,24 @@ func newSenders(b *base, counts func() map[string]httpinput.Counts) ingesttoken.
 	return ingesttoken.Node{Table: ingesttoken.NewTable(), Counts: counts, Log: b.taskLog("Senders")}
 }
 
-// masterSenders builds the master's end of the exchange of the senders' tokens.
-func (s *roleRunner) masterSenders(ctx context.Context, r *role) (err error) {
-	m := r.master
-	m.senders, err = ingesttoken.NewMaster(ctx, ingesttoken.MasterConfig{
-		Node:    s.senders,
-		Tables:  r.tables,
-		Cluster: m.cluster,
-	})
-	if err == nil {
-		r.group.Add("senders", m.senders.Run)
+// masterTokens builds the master's end of the exchange of the senders' tokens.
+func (s *roleRunner) masterTokens(ctx context.Context, r *role) (rolePart, error) {
+	end, err := ingesttoken.NewMaster(ctx, ingesttoken.MasterConfig{Node: s.senders, Cluster: r.master.cluster, Tables: r.tables})
+	if err != nil {
+		return rolePart{}, err
 	}
-	return err
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		tasks:     []task{{"senders", end.Run}},
+		commands:  []command{answered(ingesttoken.Command, end.Handle)},
+	}, nil
+}
+
+func (s *roleRunner) workerTokens(ctx context.Context, r *role) (rolePart, error) {
+	return rolePart{
+		exchanges: []member.Exchange{ingesttoken.NewWorker(ctx, s.senders, r.tables)},
+		commands:  []command{leftToMaster(ingesttoken.Command)},
+	}, nil
 }
 
 // httpInput takes logs at the port of the HTTP API.

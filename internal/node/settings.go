@@ -5,11 +5,12 @@ import (
 	"errors"
 
 	"testudo/internal/cluster/exchange/settings"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 )
 
@@ -27,39 +28,68 @@ func newKeeper(b *base) *settings.Keeper {
 
 // masterSettings builds the master's end of the exchange of settings. An elected master has
 // adopted the ledger's settings when it returns.
-func (s *roleRunner) masterSettings(ctx context.Context, r *role, lease ledger.Lease) {
+func (s *roleRunner) masterSettings(ctx context.Context, r *role) (rolePart, error) {
 	m := r.master
 	m.settings = settings.NewMaster(ctx, s.files.settings, settings.MasterConfig{
-		Lease: lease, TakeDecision: s.files.states.TakeSettingsDecision, SetHeld: s.files.states.SetSettingsHeld, Health: r.health,
+		Lease: r.tables.Lease(), TakeDecision: s.files.states.TakeSettingsDecision, SetHeld: s.files.states.SetSettingsHeld, Health: r.health,
 		CheckRuleset: func(cfg *config.Config, shipped map[string][]byte) error {
 			return filecheck.Ruleset(cfg, shipped, m.files.Released)
 		},
 	})
+	return rolePart{}, nil // see masterDistribution
+}
+
+// workerSettings makes a worker follow the master's settings.
+func (s *roleRunner) workerSettings(_ context.Context, r *role) (rolePart, error) {
+	end := settings.NewWorker(s.files.settings, r.health)
+	r.worker.settings = end
+	return rolePart{exchanges: []member.Exchange{end}, tasks: []task{{"settings", end.Run}}}, nil
+}
+
+// masterHistory builds the history of the master's settings and synchronised files.
+func (s *roleRunner) masterHistory(_ context.Context, r *role) (rolePart, error) {
+	m := r.master
+	m.history = confighistory.New(confighistory.Config{
+		Home: s.home, Tables: r.tables, Audit: s.audit.trail, Health: r.health, Log: s.taskLog("History"),
+		Sources: map[string]confighistory.Source{
+			confighistory.SettingsSource: &confighistory.Settings{Master: m.settings},
+			confighistory.FilesSource:    &confighistory.Files{Master: m.files, Home: s.home, Config: s.cfg},
+		},
+		Limits: func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
+	})
+	return rolePart{
+		tasks:    []task{{"history", m.history.Run}},
+		commands: []command{answered(confighistory.Command, m.history.Handle)},
+	}, nil
+}
+
+func (s *roleRunner) workerHistory(context.Context, *role) (rolePart, error) {
+	return rolePart{commands: []command{leftToMaster(confighistory.Command)}}, nil
 }
 
 // masterMounted builds the task that takes over mounted files, if the node has any.
-func (s *roleRunner) masterMounted(ctx context.Context, r *role) {
+func (s *roleRunner) masterMounted(ctx context.Context, r *role) (rolePart, error) {
 	if s.options.Mounted == (mounted.Dirs{}) {
-		return
+		return rolePart{}, nil
 	}
 	r.master.mounted = r.tables.Store(mounted.Table)
 	_, _ = r.master.mounted.Load(ctx) // it raises a condition
 	mirror := mounted.Mirror{Dirs: s.options.Mounted, History: r.master.history, Tables: r.tables, Health: r.health, Log: s.taskLog("Settings")}
-	r.group.Add("mounted files", mirror.Run)
+	return rolePart{tasks: []task{{"mounted files", mirror.Run}}}, nil
 }
 
 // masterScale builds the task that forgets the workers that a container platform has removed.
-func (s *roleRunner) masterScale(r *role) {
+func (s *roleRunner) masterScale(_ context.Context, r *role) (rolePart, error) {
 	if s.options.Mounted.Settings == "" {
-		return
+		return rolePart{}, nil
 	}
 	scale := mounted.Scale{
 		Dirs:   s.options.Mounted,
-		Absent: r.master.member.Absent,
-		Forget: r.master.reasons.ForgetNode,
+		Absent: r.master.absent,
+		Forget: r.master.diagnosis.ForgetNode,
 		Log:    s.taskLog("Settings"),
 	}
-	r.group.Add("scale of workers", scale.Run)
+	return rolePart{lateTasks: []task{{"scale of workers", scale.Run}}}, nil
 }
 
 // storeConf calls write, which stores an uploaded ossec.conf, if the node's role allows that text.

@@ -172,8 +172,8 @@ func (h shapeHome) recordBeside(sockets ...string) []string {
 
 var portNumber = regexp.MustCompile(`:\d+$`)
 
-// record builds and closes a node, and returns one line for each fact about it.
-func (h shapeHome) record(settings string, steppedAside ...*selfrepair.TakenError) (lines []string) {
+// build builds a node with this testudo.yaml. The caller must close it.
+func (h shapeHome) build(settings string, steppedAside ...*selfrepair.TakenError) *instance {
 	h.write(layout.Settings, settings+"metrics: {address: ''}\nenrolment: {address: 127.0.0.1}\n")
 	c, problems := config.Load(config.LoadOptions{Home: h.dir})
 	h.must(config.Error(problems))
@@ -186,6 +186,12 @@ func (h shapeHome) record(settings string, steppedAside ...*selfrepair.TakenErro
 	}
 	n, err := newInstance(h.Context(), Options{Config: c, Log: slog.New(slog.DiscardHandler), SteppedAside: steppedAside})
 	h.must(err)
+	return n
+}
+
+// record builds and closes a node, and returns one line for each fact about it.
+func (h shapeHome) record(settings string, steppedAside ...*selfrepair.TakenError) (lines []string) {
+	n := h.build(settings, steppedAside...)
 	add := func(kind string, names ...string) {
 		for _, name := range names {
 			lines = append(lines, kind+" "+portNumber.ReplaceAllString(name, ""))

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"log/slog"
 	"sync"
 	"time"
@@ -49,12 +50,12 @@ func (q *sightingQueue) close(log *slog.Logger) {
 	}
 }
 
-// masterEnd returns the exchange that receives the workers' events, or nil if q is nil.
-// Events that this node couldn't send while it was a worker are first passed to the
-// frequency rules.
-func (q *sightingQueue) masterEnd() []member.Exchange {
+// masterCorrelation receives the workers' events. It first counts those that this node couldn't send
+// while it was a worker.
+func (s *roleRunner) masterCorrelation(context.Context, *role) (rolePart, error) {
+	q := s.sightings
 	if q == nil {
-		return nil
+		return rolePart{}, nil
 	}
 	q.sharing.Lock()
 	unsent := q.queue.Drain()
@@ -62,18 +63,16 @@ func (q *sightingQueue) masterEnd() []member.Exchange {
 	if len(unsent) > 0 {
 		_ = q.analyser().CountForwarded(unsent, 0) // fails only while the node stops
 	}
-	return []member.Exchange{correlation.NewMaster(func(records [][]byte, skew time.Duration) error {
-		return q.analyser().CountForwarded(records, skew)
-	})}
+	count := func(records [][]byte, skew time.Duration) error { return q.analyser().CountForwarded(records, skew) }
+	return rolePart{exchanges: []member.Exchange{correlation.NewMaster(count)}}, nil
 }
 
-// workerEnd returns the exchange that sends this worker's events to the master, or none if
-// q is nil.
-func (q *sightingQueue) workerEnd() []member.Exchange {
-	if q == nil {
-		return nil
+// workerCorrelation sends this worker's events to the master.
+func (s *roleRunner) workerCorrelation(context.Context, *role) (rolePart, error) {
+	if s.sightings == nil {
+		return rolePart{}, nil
 	}
-	return []member.Exchange{q.queue}
+	return rolePart{exchanges: []member.Exchange{s.sightings.queue}}, nil
 }
 
 // counts returns how many events this worker has sent and dropped. It returns nil on the

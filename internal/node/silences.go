@@ -28,9 +28,9 @@ type silenceSweeper struct {
 	log    *slog.Logger
 }
 
-func (s *roleRunner) masterSilences(r *role) {
+func (s *roleRunner) masterSilences(_ context.Context, r *role) (rolePart, error) {
 	sweeper := silenceSweeper{master: r.master, files: s.functions.editor(r), log: s.taskLog("Ruleset")}
-	r.group.Add("expiry of silences", sweeper.run)
+	return rolePart{lateTasks: []task{{"expiry of silences", sweeper.run}}}, nil
 }
 
 func (s silenceSweeper) run(ctx context.Context) error {

@@ -1,7 +1,11 @@
 package node
 
 import (
+	"context"
+
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/api/functions"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/sourcewatch"
 )
 
@@ -17,8 +21,8 @@ func (s *roleRunner) ownSources() sourcewatch.Node {
 }
 
 // masterSources builds the master's watch over the sources of all nodes.
-func (s *roleRunner) masterSources(r *role) *sourcewatch.Master {
-	return &sourcewatch.Master{
+func (s *roleRunner) masterSources(_ context.Context, r *role) (rolePart, error) {
+	end := &sourcewatch.Master{
 		Node:     s.ownSources(),
 		Settings: s.cfg.Testudo.Sources,
 		Tables:   r.tables,
@@ -29,4 +33,15 @@ func (s *roleRunner) masterSources(r *role) *sourcewatch.Master {
 		Health:   r.health,
 		Log:      s.taskLog("Sources"),
 	}
+	return rolePart{
+		exchanges: []member.Exchange{end},
+		lateTasks: []task{{"sources of logs", end.Run}},
+		commands:  []command{answered(sourcewatch.Command, end.Handle)},
+		functions: []functions.Part{end},
+	}, nil
+}
+
+func (s *roleRunner) workerSources(context.Context, *role) (rolePart, error) {
+	end := &sourcewatch.Worker{Node: s.ownSources()}
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(sourcewatch.Command, end.Handle)}}, nil
 }

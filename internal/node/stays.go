@@ -75,28 +75,29 @@ func (b *base) mayHaveKey(id agent.ID) bool {
 	return has
 }
 
-// masterEnd returns the master's end of the handover, or none if s is nil.
-func (s *stays) masterEnd(r *role) []member.Exchange {
-	if s == nil {
-		return nil
+// masterDataMoves lets the nodes ask each other for an agent's data, through the master.
+func (s *roleRunner) masterDataMoves(_ context.Context, r *role) (rolePart, error) {
+	moves := s.db.stays
+	if moves == nil {
+		return rolePart{}, nil
 	}
-	end := agentdata.NewMaster(r.master.cluster, s.keeper.Answer)
-	r.group.Add("handover of agents' data", func(ctx context.Context) error {
-		s.ask.Store(new(askNodes(end.Ask)))
-		defer s.ask.Store(nil)
+	end := agentdata.NewMaster(r.master.cluster, moves.keeper.Answer)
+	run := func(ctx context.Context) error {
+		moves.ask.Store(new(askNodes(end.Ask)))
+		defer moves.ask.Store(nil)
 		return end.Run(ctx)
-	})
-	return []member.Exchange{end}
+	}
+	return rolePart{exchanges: []member.Exchange{end}, tasks: []task{{"handover of agents' data", run}}}, nil
 }
 
-// workerEnd returns a worker's end of the handover, or none if s is nil.
-func (s *stays) workerEnd() []member.Exchange {
-	if s == nil {
-		return nil
+func (s *roleRunner) workerDataMoves(context.Context, *role) (rolePart, error) {
+	moves := s.db.stays
+	if moves == nil {
+		return rolePart{}, nil
 	}
-	end := &agentdata.Worker{Answer: s.keeper.Answer}
-	s.ask.Store(new(askNodes(end.Ask)))
-	return []member.Exchange{end}
+	end := &agentdata.Worker{Answer: moves.keeper.Answer}
+	moves.ask.Store(new(askNodes(end.Ask)))
+	return rolePart{exchanges: []member.Exchange{end}}, nil
 }
 
 func (s *stays) askNodes(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {

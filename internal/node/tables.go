@@ -1,6 +1,8 @@
 package node
 
 import (
+	"context"
+
 	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/ledger"
 )
@@ -34,4 +36,9 @@ func (s *roleRunner) roleTables(r *role, spec roleSpec) *ledger.Tables {
 		Health:   r.health,
 		Log:      s.taskLog("State"),
 	})
+}
+
+// masterTables opens the tables without which a master doesn't start.
+func (s *roleRunner) masterTables(ctx context.Context, r *role) (rolePart, error) {
+	return rolePart{}, r.tables.OpenRequired(ctx)
 }

@@ -9,6 +9,9 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/functions"
+	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
 )
 
@@ -46,4 +49,12 @@ func UsersConfig(cfg *config.Config, hasher *password.Hasher) userdb.Config {
 			return first, hash, err
 		},
 	}
+}
+
+// workerUsers passes logins to the master. A worker has the functions for users only to route their calls.
+func (s *roleRunner) workerUsers(context.Context, *role) (rolePart, error) {
+	return rolePart{
+		exchanges: []member.Exchange{s.tokens},
+		functions: []functions.Part{securityapi.New(nil, nil)},
+	}, nil
 }

@@ -1,22 +1,25 @@
 package remotectl
 
-import (
-	"slices"
-	"testing"
+import "testing"
 
-	"testudo/internal/api/web/operation"
-)
-
-func TestEachCommandIsRecordedOrDeclaredAsReading(t *testing.T) {
-	reading := []string{"get_nodes", "get_health", "t_status", "t_why", "t_doctor", "t_setup", "t_lossy"}
-	for name := range table {
-		if _, isDeclared := operation.ChangeOfCommand(name, "{}"); isDeclared == slices.Contains(reading, name) {
-			t.Errorf("%s must be in either commandChanges of package operation, or this test's list", name)
+func TestChangeOf(t *testing.T) {
+	for _, r := range [][3]string{
+		{"t_senders", `{"op": "remove-old"}`, "Remove old tokens of sender"},
+		{"t_senders", `{"newer": 1, "op": "remove"}`, "Remove sender"},
+		{"t_feeds", `{"op": "write", "OP": "install"} x`, "Import feeds"}, // no spelling hides a change
+		{"t_feeds", `{"op": "write"}`, ""},
+		{"t_balance", `{"node": "w", "drained": true}`, "Drain node"},
+		{"t_restart", `{"settle": true}`, ""},
+		{"t_masters", `{"op": "remove", "again": true}`, ""},
+		{"t_forget", "w", "Remove node"},
+	} {
+		if c, isKnown := ChangeOf(r[0], r[1]); c.Title != r[2] || !isKnown {
+			t.Errorf("%s %s is recorded as %+v, %t", r[0], r[1], c, isKnown)
 		}
 	}
-	for _, name := range reading {
-		if route, err := RouteOf(name, []byte("{}")); err != nil || route.Changes {
-			t.Errorf("%s isn't a reading command: %+v, %v", name, route, err)
+	for _, r := range [][2]string{{"t_newer", "{}"}, {"t_senders", `{"op": "list"}`}, {"t_senders", `{"op": "newer"}`}} {
+		if _, isKnown := ChangeOf(r[0], r[1]); isKnown {
+			t.Errorf("%s %s is a known change", r[0], r[1])
 		}
 	}
 }

@@ -44,10 +44,13 @@ type DoctorQuery struct {
 	Glance bool `json:"glance,omitempty"` // only the quick checks of "testudo status"
 }
 
+// Answer runs a command of the node.
+type Answer func(ctx context.Context, name string, request []byte) ([]byte, error)
+
 // Service offers the commands as functions of the distributed API.
 type Service struct {
 	settings func() *config.Config
-	handlers operator.Handlers
+	answer   Answer
 	doctor   func(context.Context, DoctorQuery) any // nil if the node can't examine itself
 
 	examining   chan struct{} // holds a token while doctor runs
@@ -63,11 +66,11 @@ type job struct {
 	err    error
 }
 
-// New returns a Service that passes admitted requests to the node's handlers. The caller must call Run.
-func New(settings func() *config.Config, handlers operator.Handlers, doctor func(context.Context, DoctorQuery) any) *Service {
+// New returns a Service that passes admitted requests to answer. The caller must call Run.
+func New(settings func() *config.Config, answer Answer, doctor func(context.Context, DoctorQuery) any) *Service {
 	return &Service{
 		settings:  settings,
-		handlers:  handlers,
+		answer:    answer,
 		doctor:    doctor,
 		examining: make(chan struct{}, 1),
 		jobs:      make(chan func(context.Context)),
@@ -208,7 +211,7 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request an
 	}
 	ctx, cancel := context.WithTimeout(ctx, Masters.Timeout) // the longest; a change has no other limit
 	defer cancel()
-	return s.handlers.Answer(ctx, name, payload)
+	return s.answer(ctx, name, payload)
 }
 
 // examine runs one doctor at a time, because each loads the ruleset and reads whole databases in

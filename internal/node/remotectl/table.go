@@ -1,6 +1,6 @@
 // Package remotectl runs the commands of "testudo ... --url" for users of the HTTP API
 // (docs/reference/remote.md). A fixed table says which requests a user may send, and with which
-// permissions. Most requests are those of the local socket, and go to the same handlers.
+// permissions, and how the audit log names them. Most requests are those of the local socket, and go to the same handlers.
 package remotectl
 
 import (
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/agentsetup"
+	"testudo/internal/api/access/audit"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertsearch"
@@ -98,21 +99,34 @@ type Route struct {
 // rule holds the permissions that a request needs. An empty list refuses every user.
 type rule struct {
 	Route
-	needs []need
+	needs  []need
+	record audit.Change // names a change in the audit log
 }
 
-func read(needs []need) rule   { return rule{needs: needs} }
-func local(needs []need) rule  { return rule{Route{Local: true}, needs} }
-func change(needs []need) rule { return rule{Route{Changes: true}, needs} }
+// The kinds of change, which decide the level of their alerts.
+var (
+	routine   = audit.Routine.Titled
+	access    = audit.Access.Titled
+	sensitive = audit.Sensitive.Titled
+)
 
-func restarts(node string) rule {
-	return change(slices.Concat(nodes, []need{{"cluster:restart", "node:id", node}}))
+func read(needs []need) rule  { return rule{needs: needs} }
+func local(needs []need) rule { return rule{Route: Route{Local: true}, needs: needs} }
+
+func change(record audit.Change, needs []need) rule { return rule{Route{Changes: true}, needs, record} }
+
+// step is for a request that travels like a change, but only prepares one or asks for its outcome.
+func step(needs []need) rule { return change(audit.Change{}, needs) }
+
+func restarts(node string) []need {
+	return slices.Concat(nodes, []need{{"cluster:restart", "node:id", node}})
 }
 
 // row describes one command.
 type row struct {
 	secret string
-	// parse returns the rule for a request, and the request as it is run.
+	// parse returns the rule for a request, and the request as it is run. With an error, the rule is
+	// that of the members that it could read.
 	parse func(request []byte) (rule, any, error)
 }
 
@@ -129,7 +143,7 @@ func typed[R, A any](_ operator.Command[R, A], secret string, decide func(R) rul
 		decoder := json.NewDecoder(bytes.NewReader(request))
 		decoder.DisallowUnknownFields()
 		if decoder.Decode(&r) != nil { // the decoder's error could quote a key
-			return rule{}, nil, errors.New("the node can't read the request; it may run an older Testudo than this program")
+			return decide(r), nil, errors.New("the node can't read the request; it may run an older Testudo than this program")
 		}
 		return decide(r), r, nil
 	}}
@@ -142,17 +156,17 @@ var table = map[string]row{
 	localsock.GetHealth:       fixed(read(nodes)),
 	localsock.GetStatus:       fixed(local(nodes)),
 	health.Command.Name:       fixed(local(nodes)),
-	health.ForgetCommand.Name: fixed(change(admin)),
-	Export.Name:               fixed(change(admin)),
+	health.ForgetCommand.Name: fixed(change(access("Remove node"), admin)),
+	Export.Name:               fixed(change(sensitive("Export agents' keys"), admin)),
 
 	// The doctor's report names weak passwords and unprotected files.
 	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),
 	Setup.Name:             typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
 	drops.Command.Name:     typed(drops.Command, "", func(drops.Request) rule { return read(agents) }),
-	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(admin) }),
-	sharedkey.Command.Name: typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(admin) }),
+	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(routine("Import agents"), admin) }),
+	sharedkey.Command.Name: typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(access("Rotate shared key"), admin) }),
 	Logtest.Name: typed(Logtest, "message", func(Test) rule { // an explanation quotes the ruleset
-		return change(slices.Concat([]need{{"logtest:run", "*:*", "*"}}, ruleset))
+		return step(slices.Concat([]need{{"logtest:run", "*:*", "*"}}, ruleset))
 	}),
 	Add.Name: typed(Add, "key", func(a NewAgent) rule {
 		needs := []need{{"agent:create", "*:*", "*"}}
@@ -162,71 +176,102 @@ var table = map[string]row{
 		if a.Replace {
 			needs = append(needs, need{"agent:delete", "agent:id", "*"})
 		}
-		return change(needs)
+		return change(routine("Add agent"), needs)
 	}),
 	Files.Name: typed(Files, "", func(q FileQuery) rule {
 		switch {
 		case q.AcceptShrink:
-			return change(admin)
+			return change(routine("Accept loss of files"), admin)
 		case q.Summary:
 			return read(nodes)
 		}
 		return read(allFiles)
 	}),
 	noderestart.Command.Name: typed(noderestart.Command, "", func(r noderestart.Request) rule {
-		if r == (noderestart.Request{}) {
+		switch {
+		case r == noderestart.Request{}:
 			return read(nodes)
+		case r.Restart == "":
+			return step(restarts(""))
 		}
-		return restarts(r.Restart)
+		return change(routine("Restart nodes"), restarts(r.Restart))
 	}),
 	balance.Command.Name: typed(balance.Command, "", func(r balance.Request) rule {
+		scope := r.Node
+		if r.Rebalance || r.Stop {
+			scope = "*"
+		}
 		switch {
 		case r == balance.Request{}:
 			return read(nodes)
-		case r.Node == "" || r.Rebalance || r.Stop:
-			return restarts("*")
+		case r.Node == "":
+			return change(routine("Rebalance agents"), restarts("*"))
+		case r.Drained:
+			return change(routine("Drain node"), restarts(scope))
 		}
-		return restarts(r.Node)
+		return change(routine("Undrain node"), restarts(scope))
 	}),
 	authority.Command.Name: typed(authority.Command, "", func(r authority.Request) rule {
-		changes := change(admin)
 		return map[string]rule{
-			authority.OpList: read(nodes), authority.OpInvite: changes, authority.OpRevoke: changes, authority.OpRotate: changes, authority.OpMigrate: changes,
+			authority.OpList:    read(nodes),
+			authority.OpInvite:  change(access("Invite nodes"), admin),
+			authority.OpRevoke:  change(access("Revoke invitation"), admin),
+			authority.OpRotate:  change(access("Rotate certificate authority"), admin),
+			authority.OpMigrate: change(access("Migrate nodes to identities"), admin),
 		}[r.Op]
 	}),
 	feedsync.Command.Name: typed(feedsync.Command, "data", func(r feedsync.Request) rule {
-		if r.Op == feedsync.OpList {
+		switch r.Op {
+		case feedsync.OpList:
 			return read(nodes)
+		case feedsync.OpBegin, feedsync.OpRead, feedsync.OpWrite, feedsync.OpCancel, feedsync.OpBusy:
+			return step(admin)
+		case feedsync.OpInstall:
+			return change(routine("Import feeds"), admin)
+		default:
+			return change(routine("Update feeds"), admin)
 		}
-		return change(admin)
 	}),
 	alertcoverage.Command.Name: typed(alertcoverage.Command, "", func(r alertcoverage.Request) rule {
 		if r == (alertcoverage.Request{}) {
 			return read(nodes)
 		}
-		return change(admin)
+		return change(routine("Accept gaps in alerts"), admin)
 	}),
 	ingesttoken.Command.Name: typed(ingesttoken.Command, "", func(r ingesttoken.Request) rule {
-		if r.Op == ingesttoken.OpList {
-			return read(agents)
-		}
-		return change(admin)
+		return map[string]rule{
+			ingesttoken.OpList:      read(agents),
+			ingesttoken.OpAdd:       change(access("Add sender"), admin),
+			ingesttoken.OpRenew:     change(access("Add token of sender"), admin),
+			ingesttoken.OpRemove:    change(access("Remove sender"), admin),
+			ingesttoken.OpRemoveOld: change(access("Remove old tokens of sender"), admin),
+		}[r.Op]
 	}),
 	alertprune.Command.Name: typed(alertprune.Command, "", func(r alertprune.Request) rule {
 		if r.Consent == nil {
 			return read(agents)
 		}
-		return change(slices.Concat(admin, agents))
+		return change(sensitive("Delete old alerts"), slices.Concat(admin, agents))
 	}),
 	confighistory.Command.Name: typed(confighistory.Command, "", func(r confighistory.Request) rule {
 		return map[string]rule{
-			confighistory.OpList: read(allFiles), confighistory.OpDiff: read(allFiles), confighistory.OpPlan: read(admin), confighistory.OpRollback: change(admin),
+			confighistory.OpList:     read(allFiles),
+			confighistory.OpDiff:     read(allFiles),
+			confighistory.OpPlan:     read(admin),
+			confighistory.OpRollback: change(routine("Roll back files"), admin),
 		}[r.Op]
 	}),
 	Masters.Name: typed(Masters, "", func(r MastersRequest) rule {
-		return map[string]rule{
-			failover.OpStatus: read(nodes), failover.OpAdd: change(admin), failover.OpRemove: change(admin), failover.OpTransfer: change(admin),
+		found := map[string]rule{
+			failover.OpStatus:   read(nodes),
+			failover.OpAdd:      change(access("Add member of election"), admin),
+			failover.OpRemove:   change(access("Remove member of election"), admin),
+			failover.OpTransfer: change(routine("Transfer master role"), admin),
 		}[r.Op]
+		if r.Again && found.Changes {
+			return step(found.needs)
+		}
+		return found
 	}),
 }
 
@@ -263,4 +308,10 @@ func parse(name string, request []byte) (rule, any, error) {
 func RouteOf(name string, request []byte) (Route, error) {
 	r, _, err := parse(name, request)
 	return r.Route, err
+}
+
+// ChangeOf implements operation.Commands.
+func ChangeOf(name, request string) (c audit.Change, isKnown bool) {
+	r, _, _ := parse(name, []byte(request)) // a request that this node can't read may run on a newer master
+	return r.record, r.Changes
 }

@@ -35,7 +35,7 @@ func (r *Runner) beginAudit(ctx context.Context, q *request) (_ context.Context,
 	if r.cfg.Audit == nil {
 		return ctx, func(*Answer) {}
 	}
-	entry := audit.Entry{User: q.who.User, Address: q.who.Address, Change: q.change()}
+	entry := audit.Entry{User: q.who.User, Address: q.who.Address, Change: q.change(r.cfg.Commands)}
 	if entry.Change == noChange {
 		return ctx, func(a *Answer) {
 			isDenied := a.Status == http.StatusForbidden || a.itemCode == errcode.PermissionDenied
@@ -60,11 +60,10 @@ func (r *Runner) beginAudit(ctx context.Context, q *request) (_ context.Context,
 }
 
 // change returns the change that the request makes, or noChange.
-func (q *request) change() audit.Change {
+func (q *request) change(commands Commands) audit.Change {
 	switch q.op.ID {
 	case runCommand:
-		c, _ := ChangeOfCommand(q.params.text("command"), q.params.text("request"))
-		return c
+		return commands.changeOf(q.params.text("command"), q.params.text("request"))
 	case triageAlerts:
 		var action inbox.Action
 		_ = json.Unmarshal(q.members.Get("action"), &action) // an invalid action keeps the operation's title

@@ -71,7 +71,7 @@ func TestEachOperationIsRecordedOrDeclaredAsReading(t *testing.T) {
 		for _, sent := range slices.Clone(c.requests) { // as the master sees them, from a joined worker
 			r := dapi.Request{Function: sent.Function, Args: sent.Args, Type: sent.Type}
 			if rebuilt, ok := Rebuild(&r, admin, sampleNodes); ok && rebuilt.origin.writes() {
-				rebuilt.Record(t.Context(), log, c, audit.Entry{})(denied)
+				rebuilt.Record(t.Context(), log, c, nil, audit.Entry{})(denied)
 			}
 		}
 		if got := take(); len(got) == 0 || got[0].Title == "" || got[0].Outcome != audit.Denied {
@@ -103,9 +103,9 @@ func TestRun_Audit(t *testing.T) {
 		{"POST /security/users", `{"username": "analyst-1", "password": "Secret-1"}`, "Add user (username=analyst-1) 200 0 success"},
 		{"POST /agents/insert", `{"name": "a", "key": "` + strings.Repeat("k", 64) + `"}`, "Add agent (name=a) 500 3021 unknown"},
 		{"POST /alerts/inbox/actions", `{"action": "close", "tickets": ["a"], "text": "secret"}`, "Close alerts (items=0) 200 0 success"},
-		{command("t_key", `{"Key": "secret"}`), "{}", "Rotate shared key (command=t_key Key=***) 200 0 success"},
-		{command("t_prune", `{"node": "w1"}`), "{}", "Delete old alerts (command=t_prune node=w1) 200 0 failure"},
-		{command("t_feeds", `{"op": "write", "OP": "install"} x`), "{}", "Import feeds (command=t_feeds OP=install op=write) 200 0 success"},
+		{command("t_key", `{"Key": "secret"}`), "{}", "Run command (command=t_key Key=***) 200 0 success"},
+		{command("t_prune", `{"node": "w1"}`), "{}", "Run command (command=t_prune node=w1) 200 0 failure"},
+		{command("t_feeds", `{"op": "write", "OP": "install"} x`), "{}", "Run command (command=t_feeds OP=install op=write) 200 0 success"},
 	} {
 		c.ask(t, admin, r[0], r[1])
 		var got string

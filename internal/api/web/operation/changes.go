@@ -23,7 +23,7 @@ var changes = map[string]audit.Change{
 	"endLogtestSession": noChange,
 	"checkFileText":     noChange,
 	"ingestEvents":      noChange,
-	runCommand:          routine("Run command"), // see commandChanges
+	runCommand:          routine("Run command"), // see Commands
 
 	"addAgent":              routine("Add agent"),
 	"insertAgent":           routine("Add agent"),

@@ -48,13 +48,15 @@ type Rebuilt struct {
 
 // Record begins the record of the request on the master, because the worker's own can't be trusted.
 // who names the user and the worker. The caller must call done, which is nil for a read.
-func (r Rebuilt) Record(ctx context.Context, log *audit.Log, calls dapi.Caller, who audit.Entry) (done func(result.Outcome)) {
+func (r Rebuilt) Record(
+	ctx context.Context, log *audit.Log, calls dapi.Caller, commands Commands, who audit.Entry,
+) (done func(result.Outcome)) {
 	if !r.origin.writes() {
 		return nil
 	}
 	c := &record{Entry: who, q: r.request()}
 	c.Action = r.origin.call.Module + "." + r.origin.call.Function
-	c.Change = c.q.change()
+	c.Change = c.q.change(commands)
 	if r.origin.call.Function == "revoke_tokens" { // the last step of several operations
 		c.Change = changes["revokeAllTokens"]
 	}

@@ -35,6 +35,8 @@ type Config struct {
 	Audit  *audit.Log // may be nil
 	Log    *slog.Logger
 
+	Commands Commands // may be nil
+
 	Node    string // name of this node
 	Home    string // absolute path of the node's home directory
 	Cluster bool   // the cluster is enabled

@@ -30,11 +30,12 @@ import (
 
 // Config configures a Guard.
 type Config struct {
-	Node   string // the master's name
-	Tokens *auth.Service
-	Audit  *audit.Log
-	Calls  dapi.Caller     // looks up the names for records
-	Nodes  func() []string // returns the master and the connected workers
+	Node     string // the master's name
+	Tokens   *auth.Service
+	Audit    *audit.Log
+	Calls    dapi.Caller        // looks up the names for records
+	Nodes    func() []string    // returns the master and the connected workers
+	Commands operation.Commands // names the changes that commands make
 	// Relays reports whether the master's own settings send this response to this agent.
 	Relays func(response.Command) bool
 }
@@ -172,7 +173,7 @@ func (g *Guard) checkOperation(ctx context.Context, via dapi.Via, who auth.Ident
 	if !ok {
 		return nil, errcode.RunOnMaster(g.cfg.Node)
 	}
-	done = rebuilt.Record(ctx, g.cfg.Audit, g.cfg.Calls, entry)
+	done = rebuilt.Record(ctx, g.cfg.Audit, g.cfg.Calls, g.cfg.Commands, entry)
 	changesSecurity := who.Permissions.Allows("security:update_config", "*:*:*")
 	switch function := r.Function.Key(); {
 	case function == changeSecurity && changesSecurity:

@@ -11,6 +11,7 @@ import (
 	"sort"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/wakeup"
 )

@@ -1,0 +1,99 @@
+package node
+
+import (
+	"context"
+	"time"
+
+	"testudo/internal/api/functions"
+	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/cluster/transport/member"
+	"testudo/internal/feature/healthalert"
+	"testudo/internal/installation/identity"
+)
+
+// masterHealth builds the master's verdict on the cluster: for status, doctor and the web UI, and for
+// its alerts. It also answers "ctl forget".
+func (s *roleRunner) masterHealth(_ context.Context, r *role) (rolePart, error) {
+	m := r.master
+	m.diagnosis = health.NewMaster(s.diagnosisConfig(r))
+	r.survey = s.functions.surveyOf(r, &clusterview.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.diagnosis.All}, nil)
+
+	takeover := healthalert.Takeover{SawLoss: s.lostMaster.Load()}
+	if own := s.election.controller.Replica(); own != nil {
+		takeover.Changes = own.Status().Changes
+	}
+	alert := func(ctx context.Context) error {
+		return healthalert.WatchCluster(ctx, s.alarmConfig(r.tables, s.submit), takeover, m.diagnosis.Round)
+	}
+	return rolePart{
+		exchanges: []member.Exchange{m.diagnosis},
+		lateTasks: []task{{"alerts about the cluster", alert}},
+		commands:  []command{{health.Command.Spec(), m.diagnosis.Ask}, {health.ForgetCommand.Spec(), m.diagnosis.Forget}},
+		functions: []functions.Part{r.survey},
+	}, nil
+}
+
+func (s *roleRunner) diagnosisConfig(r *role) health.MasterConfig {
+	m := r.master
+	return health.MasterConfig{
+		Cluster:    m.cluster,
+		Snapshot:   m.nodes.Snapshot,
+		LeftOut:    m.files.LeftOut,
+		Health:     r.health,
+		Recheck:    s.recheck,
+		Silence:    s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive,
+		Started:    time.Now(),
+		Identity:   s.identity,
+		Components: s.metrics,
+		Registry:   func() health.Registry { return m.member },
+		Revoke:     func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
+		Forget: func(ctx context.Context, name string) (outcome health.Outcome, err error) {
+			err = m.coverage.Forget(ctx, func() (err error) {
+				outcome, err = s.forgetWorker(ctx, m, name)
+				return err
+			})
+			return outcome, err
+		},
+		GoneWith: m.coverage.GoneWith,
+		Remark:   m.coverage.Remark,
+	}
+}
+
+// forgetWorker deletes the records of a node that isn't connected.
+func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name string) (health.Outcome, error) {
+	outcome, err := s.files.roster.Forget(ctx, m.member, m.files, name)
+	if err != nil || outcome == health.StillConnected {
+		return outcome, err
+	}
+	if known, err := m.sharedKey.Forget(ctx, name); known { // also a worker that only an earlier master has seen
+		return health.Forgotten, err
+	}
+	return outcome, nil
+}
+
+// workerHealth builds a worker's report on itself, and its view of the cluster.
+func (s *roleRunner) workerHealth(_ context.Context, r *role) (rolePart, error) {
+	w := r.worker
+	c := health.WorkerConfig{
+		Name:       s.cfg.Cluster.NodeName,
+		Link:       w.link,
+		InStep:     w.files.Ready,
+		Health:     r.health,
+		Recheck:    s.recheck,
+		Started:    time.Now(),
+		Components: s.metrics,
+		NodeHealth: r.clusterHealth,
+	}
+	if s.cfg.CanEnrol() {
+		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }
+	}
+	w.diagnosis = health.NewWorker(c)
+	masterIsTestudo := func() bool { return w.requests.MasterIsTestudo() }
+	r.survey = s.functions.surveyOf(r, nil, &clusterview.WorkerConfig{Link: w.link, MasterIsTestudo: masterIsTestudo})
+	return rolePart{
+		exchanges: []member.Exchange{w.diagnosis},
+		commands:  []command{{health.Command.Spec(), w.diagnosis.Ask}, {health.ForgetCommand.Spec(), w.diagnosis.Forget}},
+		functions: []functions.Part{r.survey},
+	}, nil
+}
