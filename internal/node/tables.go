@@ -40,5 +40,5 @@ func (s *roleRunner) roleTables(r *role, spec roleSpec) *ledger.Tables {
 
 // masterTables opens the tables without which a master doesn't start.
 func (s *roleRunner) masterTables(ctx context.Context, r *role) (rolePart, error) {
-	return rolePart{}, r.tables.OpenRequired(ctx)
+	return rolePart{}, r.tables.Open(ctx)
 }

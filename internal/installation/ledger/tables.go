@@ -83,19 +83,32 @@ func (t *Tables) all() []*Store {
 	return slices.Clone(t.stores)
 }
 
-// OpenRequired opens the tables with the reaction RefuseToStart.
-func (t *Tables) OpenRequired(ctx context.Context) error {
+// Open opens the tables with the reaction RefuseToStart, and fails if one is unreadable. On a fixed
+// master it also sets damaged files aside, so that the node's first status names them.
+func (t *Tables) Open(ctx context.Context) error {
 	for _, s := range t.all() {
-		if s.table.IfUnreadable != RefuseToStart {
-			continue
+		switch reaction := s.table.IfUnreadable; {
+		case reaction == RefuseToStart:
+			if err := s.require(ctx); err != nil {
+				return err
+			}
+		case reaction == SetAside && t.cfg.Lease == nil:
+			s.mend(ctx)
 		}
-		_, err := s.Load(ctx)
-		if errors.Is(err, ErrUnreadable) {
-			return fmt.Errorf("read %s: %w. %s", s.table.Holds, err, s.table.Remedy(err))
-		}
-		if err != nil {
-			return fmt.Errorf("open %s: %w", s.table.Holds, err)
-		}
+	}
+	if t.cfg.Lease == nil {
+		t.reportSetAside()
+	}
+	return nil
+}
+
+func (s *Store) require(ctx context.Context) error {
+	_, err := s.Load(ctx)
+	switch {
+	case errors.Is(err, ErrUnreadable):
+		return fmt.Errorf("read %s: %w. %s", s.table.Holds, err, s.table.Remedy(err))
+	case err != nil:
+		return fmt.Errorf("open %s: %w", s.table.Holds, err)
 	}
 	return nil
 }

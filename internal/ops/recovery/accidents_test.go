@@ -289,7 +289,7 @@ func TestAccident_UnreadableFile(t *testing.T) {
 func tryUnreadable(t *testing.T, d *ledger.Declaration, text string, isDamaged bool) {
 	m := lead(t, t.TempDir(), nil)
 	check.Must(t, m.root.WriteFile(d.Path(), []byte(text), 0o600))
-	err := m.OpenRequired(t.Context())
+	err := m.Open(t.Context())
 	if refuses := d.IfUnreadable == ledger.RefuseToStart; refuses != (err != nil) {
 		t.Errorf("the reaction is %q, but the start ends with %v", d.IfUnreadable, err)
 	}
