@@ -35,7 +35,6 @@ func (s *roleRunner) workerEnrolment(_ context.Context, r *role) (p rolePart, _ 
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.learnKey,
 		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
-		MasterOrders:  func() bool { return w.daemons.PeerHas(session.FeatureOrder) },
 		Confirmations: s.confirmations, Settings: s.authSettings, Log: s.log, Metrics: s.metrics,
 	})
 	r.registrar = forwarder

@@ -47,7 +47,7 @@ func checkOrder(w candidate, h *hold) *denial {
 // again with permission to replace it, unless that key may belong to a newer request.
 func (w *Worker) askForKey(ctx context.Context, m enrolment.Message, origin enrolment.Origin) (data []byte, err error) {
 	for range maxOrderChecks {
-		if w.cfg.MasterOrders() {
+		if w.cfg.MasterHolds() {
 			m.Arguments.Request, m.Arguments.Age = origin.ID, time.Since(origin.Received)
 			m.Arguments.Client = origin.Client
 		}

@@ -22,7 +22,7 @@ type registerFunc = func(context.Context, enrolment.Request, string) (*Registrat
 // orderingWorker returns a worker whose master has all features. confirmations may be nil.
 func orderingWorker(ask askFunc, confirmations *Confirmations) *Worker {
 	yes := func() bool { return true }
-	return NewWorker(WorkerConfig{Ask: ask, MasterHolds: yes, MasterOrders: yes, Confirmations: confirmations})
+	return NewWorker(WorkerConfig{Ask: ask, MasterHolds: yes, Confirmations: confirmations})
 }
 
 // arriving returns a request for the agent "aa" whose arrival time is now.
@@ -128,14 +128,13 @@ func TestOrder_ALostAttemptDoesNotReplaceTheNext(t *testing.T) {
 	})
 }
 
-func TestOrder_OlderMastersSeeNothingOfIt(t *testing.T) {
+func TestOrder_WazuhMastersSeeNothingOfIt(t *testing.T) {
 	bubble(t, func(t *testing.T, w *fixture) {
 		r := arriving(t)
 		advance(time.Second)
 		mustRegister(t, NewWorker(WorkerConfig{
-			MasterHolds: func() bool { return true },
 			Ask: func(ctx context.Context, client string, message []byte) ([]byte, error) {
-				if !strings.Contains(string(message), `{"name":"aa","ip":"any","held":true}`) {
+				if !strings.Contains(string(message), `{"name":"aa","ip":"any"}`) {
 					t.Errorf("message %s", message)
 				}
 				return w.ask(ctx, client, message)

@@ -35,12 +35,10 @@ type WorkerConfig struct {
 	// (docs/internals/local-socket.md#daemons-of-the-master).
 	Ask func(ctx context.Context, client string, request []byte) ([]byte, error)
 	// MasterHolds reports whether the connected master keeps a new registration
-	// provisional until the worker confirms that the agent got its key. This is a
-	// Testudo extension (docs/internals/extensions.md). A nil function counts as false.
+	// provisional until the worker confirms that the agent got its key, and accepts a
+	// request's id and age. These are Testudo's extensions (docs/internals/enrolment-messages.md).
+	// A nil function counts as false.
 	MasterHolds func() bool
-	// MasterOrders reports whether the connected master accepts a request's id and age
-	// (docs/internals/enrolment-messages.md#the-order-of-requests). A nil function counts as false.
-	MasterOrders func() bool
 	// Confirmations is shared with the node's other roles. It may be nil.
 	Confirmations *Confirmations
 	// NextMaster returns a channel that is closed when the worker next connects to a
@@ -70,9 +68,6 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	cfg.Log = logging.OrDiscard(cfg.Log)
 	if cfg.MasterHolds == nil {
 		cfg.MasterHolds = func() bool { return false }
-	}
-	if cfg.MasterOrders == nil {
-		cfg.MasterOrders = func() bool { return false }
 	}
 	if cfg.NextMaster == nil {
 		cfg.NextMaster = noNextMaster
