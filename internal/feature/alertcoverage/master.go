@@ -233,7 +233,7 @@ func (m *Master) followRoster() {
 	for _, w := range m.cfg.Members() {
 		r := expect(w.Name)
 		s := m.cfg.Cluster.Session(w.Name)
-		if s != nil && !s.PeerHas(feature) && time.Since(w.Connected) > roundTime { // it runs Wazuh or an older Testudo
+		if s != nil && !s.PeerHas(feature) && time.Since(w.Connected) > roundTime { // it runs Wazuh
 			m.records[w.Name] = r.returned(func(loss) bool { return true })
 		}
 	}

@@ -42,7 +42,7 @@ type Report struct {
 	Strangers httpinput.Counts `json:"other_senders"` // the requests of unknown and removed senders
 	// Unreached lists the nodes whose counts are missing, and which may lack the latest changes.
 	Unreached []string `json:"unreached_nodes,omitempty"`
-	// Unable lists the nodes that run Wazuh or an older Testudo.
+	// Unable lists the nodes that run Wazuh.
 	Unable []string `json:"nodes_without_input,omitempty"`
 	// Missing has the nodes of both lists, with the reasons.
 	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
@@ -55,7 +55,7 @@ func (r *Report) Gaps() []fanout.Gap {
 		gaps = fanout.WithFailure(gaps, node, "it gives no answer")
 	}
 	for _, node := range r.Unable {
-		gaps = fanout.WithFailure(gaps, node, "it runs Wazuh or an older Testudo")
+		gaps = fanout.WithFailure(gaps, node, "it runs Wazuh")
 	}
 	return gaps
 }

@@ -16,7 +16,7 @@ const (
 )
 
 // Chown says whether root, before it starts a node, gives the node those files of a row that
-// belong to root. Wazuh's daemons, an operator or an earlier release may have left them.
+// belong to root. Wazuh's daemons, an operator or Testudo before 0.4 may have left them.
 type Chown int
 
 // The values of Chown. Whatever root runs or trusts must stay.

@@ -62,7 +62,7 @@ func (s *Source) Ask(ctx context.Context, r alertsearch.Request) (*alertsearch.A
 	case errcode.Has(err, errcode.NotRunning): // it has just stopped
 		return s.fromFiles(ctx, r, startIt)
 	case errors.Is(err, ctl.ErrTooOld):
-		return s.fromFiles(ctx, r, "This node runs Wazuh or an older Testudo, so only its files were searched. "+
+		return s.fromFiles(ctx, r, "This node runs Wazuh or a Testudo before 0.3, so only its files were searched. "+
 			"Ask another node with --url.")
 	}
 	return answer, s.node.Advise(err)

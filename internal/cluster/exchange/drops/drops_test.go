@@ -94,7 +94,7 @@ func TestWorker_Report(t *testing.T) {
 			}
 		}
 		stop()
-		pairtest.Connect(t, "w", false, pairtest.Of(), pairtest.Of(w.Offer)) // an older master
+		pairtest.Connect(t, "w", false, pairtest.Of(), pairtest.Of(w.Offer)) // a master without the feature
 		synctest.Wait()
 		check.Must(t, w.Report(t.Context(), fiveDrops))
 		if atMaster != 5 || atWorker != 5 {
