@@ -39,21 +39,21 @@ func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
 	return call.reportDrops(ctx, r)
 }
 
-func (s *roleRunner) dropBook(store *ledger.Store) *drops.Book {
+func (s *roleRunner) dropTracker(store *ledger.Store) *drops.Tracker {
 	announce := func(ctx context.Context, loss drops.Loss) error {
 		return s.submit(ctx, dropwatch.Event(loss).Message())
 	}
-	return &drops.Book{Store: store, Announce: announce}
+	return &drops.Tracker{Store: store, Announce: announce}
 }
 
 func (s *roleRunner) masterDrops(_ context.Context, r *role) (rolePart, error) {
-	end := &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Book: s.dropBook(r.tables.Store(drops.Table))}
+	end := &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Tracker: s.dropTracker(r.tables.Store(drops.Table))}
 	r.reportDrops = end.Report
 	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
 }
 
 func (s *roleRunner) workerDrops(_ context.Context, r *role) (rolePart, error) {
-	end := &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Book: s.dropBook(s.ownTables.Store(drops.OwnTable))}
+	end := &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Tracker: s.dropTracker(s.ownTables.Store(drops.OwnTable))}
 	r.reportDrops = end.Report
 	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
 }

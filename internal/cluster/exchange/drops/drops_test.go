@@ -16,8 +16,8 @@ import (
 	"testudo/internal/testkit/pairtest"
 )
 
-// newBook returns a book in a new home, which adds the announced lines to total.
-func newBook(t *testing.T, lease ledger.Lease, total *uint64) *Book {
+// newTracker returns a tracker in a new home, which adds the announced lines to total.
+func newTracker(t *testing.T, lease ledger.Lease, total *uint64) *Tracker {
 	home, err := confine.Open(t.TempDir())
 	check.Must(t, err)
 	t.Cleanup(func() { home.Close() })
@@ -27,14 +27,14 @@ func newBook(t *testing.T, lease ledger.Lease, total *uint64) *Book {
 		}
 		return nil
 	}
-	return &Book{Store: ledgertest.Master(home, lease).Store(Table), Announce: announce}
+	return &Tracker{Store: ledgertest.Master(home, lease).Store(Table), Announce: announce}
 }
 
 type logs = map[string]Count
 
 var fiveDrops = Report{ID: "007", Counts: Counts{"monday", logs{"a": {9, 5}}}}
 
-func TestBook_AnnouncesOnceThroughFailovers(t *testing.T) {
+func TestTracker_AnnouncesOnceThroughFailovers(t *testing.T) {
 	var replicated ledgertest.Ledger
 	for _, step := range []struct {
 		name   string
@@ -50,29 +50,29 @@ func TestBook_AnnouncesOnceThroughFailovers(t *testing.T) {
 		{"a restart of the agent", Counts{"tuesday", logs{"b": {50, 10}}}, 10},
 	} {
 		var got uint64
-		check.Must(t, newBook(t, replicated.Elect(), &got).enter(t.Context(), "m", Report{ID: "007", Counts: step.counts}))
+		check.Must(t, newTracker(t, replicated.Elect(), &got).enter(t.Context(), "m", Report{ID: "007", Counts: step.counts}))
 		if got != step.want {
 			t.Errorf("%s: announced %d lines, want %d", step.name, got, step.want)
 		}
 	}
 }
 
-func TestBook_KeepsNoUnannouncedDrops(t *testing.T) {
-	b := newBook(t, nil, nil)
+func TestTracker_KeepsNoUnannouncedDrops(t *testing.T) {
+	b := newTracker(t, nil, nil)
 	b.Announce = func(context.Context, Loss) error { return errors.New("the disk is full") }
 	if err := b.enter(t.Context(), "m", fiveDrops); err == nil || len(b.records) > 0 {
 		t.Errorf("error %v, records %v", err, b.records)
 	}
 }
 
-func TestBook_IsBounded(t *testing.T) {
-	b := newBook(t, nil, new(uint64))
+func TestTracker_IsBounded(t *testing.T) {
+	b := newTracker(t, nil, new(uint64))
 	b.load(t.Context())
-	for i := 0; b.size < maxBookBytes; i++ {
+	for i := 0; b.size < maxTrackerBytes; i++ {
 		b.set(fmt.Sprint(i), Counts{strings.Repeat("x", maxReportBytes), fiveDrops.Logs})
 	}
 	check.Must(t, b.enter(t.Context(), "m", fiveDrops))
-	if b.size >= maxBookBytes || b.records["007"].size == 0 {
+	if b.size >= maxTrackerBytes || b.records["007"].size == 0 {
 		t.Errorf("the book has %d bytes, and the new record %d", b.size, b.records["007"].size)
 	}
 }
@@ -80,8 +80,8 @@ func TestBook_IsBounded(t *testing.T) {
 func TestWorker_Report(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var atMaster, atWorker uint64
-		m := &Master{Cluster: new(fanout.Cluster), Book: newBook(t, nil, &atMaster)}
-		w := &Worker{Book: newBook(t, nil, &atWorker)}
+		m := &Master{Cluster: new(fanout.Cluster), Tracker: newTracker(t, nil, &atMaster)}
+		w := &Worker{Tracker: newTracker(t, nil, &atWorker)}
 		if w.Report(t.Context(), fiveDrops) == nil {
 			t.Error("a report succeeds without a master")
 		}

@@ -14,7 +14,7 @@ import (
 type Master struct {
 	Cluster *fanout.Cluster
 	Sample  Sampler
-	Book    *Book
+	Tracker *Tracker
 }
 
 // Offer implements member.Exchange.
@@ -24,7 +24,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if err := json.Unmarshal(payload, &r); err != nil {
 			return nil, fmt.Errorf("read the report: %w", err)
 		}
-		return []byte("Thanks"), m.Book.enter(ctx, s.Name(), r)
+		return []byte("Thanks"), m.Tracker.enter(ctx, s.Name(), r)
 	})
 	protocol.Serve(mux, operator.Handle(Command, m.Handle))
 	return nil
@@ -32,7 +32,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // Report announces the new drops of one of the master's own agents.
 func (m *Master) Report(ctx context.Context, r Report) error {
-	return m.Book.enter(ctx, m.Cluster.Self, r)
+	return m.Tracker.enter(ctx, m.Cluster.Self, r)
 }
 
 // Handle answers Command.

@@ -12,9 +12,9 @@ import (
 
 // Worker is a worker's end of the exchange.
 type Worker struct {
-	Name   string
-	Sample Sampler
-	Book   *Book // used under a master that keeps none
+	Name    string
+	Sample  Sampler
+	Tracker *Tracker // used under a master that keeps none
 
 	calls fanout.Worker
 }
@@ -36,7 +36,7 @@ func (w *Worker) Report(ctx context.Context, r Report) error {
 	case master == nil:
 		return errcode.New(errcode.NotConnected, nil)
 	case !master.PeerHas(protocol.Feature):
-		return w.Book.enter(ctx, w.Name, r)
+		return w.Tracker.enter(ctx, w.Name, r)
 	}
 	payload, _ := json.Marshal(r) // can't fail
 	_, err := master.Request(ctx, reportCommand, payload)

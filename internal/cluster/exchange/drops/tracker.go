@@ -21,8 +21,8 @@ const (
 	maxDrops = 1 << 50
 	// maxReportBytes limits an encoded Report.
 	maxReportBytes = 512 << 10
-	// maxBookBytes limits the records of a Book. It is enough for about 50,000 agents.
-	maxBookBytes = 8 << 20
+	// maxTrackerBytes limits the records of a Tracker. It is enough for about 50,000 agents.
+	maxTrackerBytes = 8 << 20
 )
 
 // Count holds an agent's counters for one log. Both return to zero when the log is rotated.
@@ -75,8 +75,8 @@ type record struct {
 	size int // encoded, in bytes
 }
 
-// Book remembers which drops have been announced. It opens its table with the first report.
-type Book struct {
+// Tracker remembers which drops have been announced. It opens its table with the first report.
+type Tracker struct {
 	Store    *ledger.Store // of Table or OwnTable
 	Announce func(context.Context, Loss) error
 
@@ -87,78 +87,78 @@ type Book struct {
 }
 
 // enter announces the new drops in r before it stores them, so a crash repeats an alert and loses none.
-func (b *Book) enter(ctx context.Context, node string, r Report) error {
+func (t *Tracker) enter(ctx context.Context, node string, r Report) error {
 	id, err := agent.ParseID(r.ID)
 	if err != nil || len(r.Logs) > MaxLogs {
 		return errors.New("the report has an invalid agent ID, or too many logs")
 	}
 	key := id.String()
 
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if !b.isLoaded {
-		b.load(ctx)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.isLoaded {
+		t.load(ctx)
 	}
-	old := b.records[key].Counts
+	old := t.records[key].Counts
 	added := r.since(old)
 	if len(added) == 0 && len(r.Logs) == len(old.Logs) {
 		return nil
 	}
 	if len(added) > 0 {
-		if err := b.Announce(ctx, Loss{Node: node, ID: key, Name: r.Name, Logs: added}); err != nil {
+		if err := t.Announce(ctx, Loss{Node: node, ID: key, Name: r.Name, Logs: added}); err != nil {
 			return err
 		}
 	}
 
-	changes := b.makeRoom()
-	changes[key] = b.set(key, r.Counts)
-	_ = b.Store.Commit(context.WithoutCancel(ctx), changes) // the store raises a condition; an alert may come twice
+	changes := t.makeRoom()
+	changes[key] = t.set(key, r.Counts)
+	_ = t.Store.Commit(context.WithoutCancel(ctx), changes) // the store raises a condition; an alert may come twice
 	return nil
 }
 
-// load adds the stored records. While the table is unreadable, the book works from memory.
-func (b *Book) load(ctx context.Context) {
-	stored, err := b.Store.Load(context.WithoutCancel(ctx))
-	b.isLoaded = err == nil
-	if b.records == nil {
-		b.records = map[string]record{}
+// load adds the stored records. While the table is unreadable, the tracker works from memory.
+func (t *Tracker) load(ctx context.Context) {
+	stored, err := t.Store.Load(context.WithoutCancel(ctx))
+	t.isLoaded = err == nil
+	if t.records == nil {
+		t.records = map[string]record{}
 	}
 	for key, r := range ledger.DecodeJSON[record](stored) {
-		if _, isNewer := b.records[key]; !isNewer {
+		if _, isNewer := t.records[key]; !isNewer {
 			r.size = len(stored[key])
-			b.records[key] = r
-			b.size += r.size
+			t.records[key] = r
+			t.size += r.size
 		}
 	}
 }
 
 // set replaces an agent's record in memory, and returns it encoded. An agent without drops has none.
-func (b *Book) set(key string, c Counts) []byte {
-	b.size -= b.records[key].size
-	delete(b.records, key)
+func (t *Tracker) set(key string, c Counts) []byte {
+	t.size -= t.records[key].size
+	delete(t.records, key)
 	if len(c.Logs) == 0 {
 		return nil
 	}
 	r := record{Counts: c, Saved: time.Now().Unix()}
 	text, _ := json.Marshal(r) // can't fail
 	r.size = len(text)
-	b.records[key] = r
-	b.size += r.size
+	t.records[key] = r
+	t.size += r.size
 	return text
 }
 
-// makeRoom forgets the oldest tenth of a full book, and returns the changes for the store.
-func (b *Book) makeRoom() ledger.Records {
+// makeRoom forgets the oldest tenth of a full tracker, and returns the changes for the store.
+func (t *Tracker) makeRoom() ledger.Records {
 	changes := ledger.Records{}
-	if b.size < maxBookBytes {
+	if t.size < maxTrackerBytes {
 		return changes
 	}
-	byAge := func(x, y string) int { return cmp.Compare(b.records[x].Saved, b.records[y].Saved) }
-	for _, key := range slices.SortedFunc(maps.Keys(b.records), byAge) {
-		if b.size < maxBookBytes/10*9 {
+	byAge := func(x, y string) int { return cmp.Compare(t.records[x].Saved, t.records[y].Saved) }
+	for _, key := range slices.SortedFunc(maps.Keys(t.records), byAge) {
+		if t.size < maxTrackerBytes/10*9 {
 			break
 		}
-		changes[key] = b.set(key, Counts{})
+		changes[key] = t.set(key, Counts{})
 	}
 	return changes
 }
