@@ -21,10 +21,10 @@ func (s *roleRunner) workerUsedIDs(context.Context, *role) (rolePart, error) {
 	return rolePart{exchanges: []member.Exchange{w}, tasks: []task{{"highest agent id", w.Run}}}, nil
 }
 
-// forget deletes a removed agent's stay and tasks, so that the next holder of its id doesn't get them.
+// forget deletes a removed agent's moves and tasks, so that the next holder of its id doesn't get them.
 func (db *database) forget(ctx context.Context, id agent.ID) error {
-	if db.stays != nil {
-		db.stays.keeper.Forget(id)
+	if db.moves != nil {
+		db.moves.keeper.Forget(id)
 	}
 	if !db.tasks.DB().Exists() {
 		return nil

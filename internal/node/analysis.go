@@ -46,7 +46,7 @@ type events interface {
 // newAnalysis builds the embedded analysis, or the client of an external one. For stalled, see
 // analyser.Config.Stalled.
 func newAnalysis(
-	b *base, files *files, db *database, sightings *sightingQueue,
+	b *base, files *files, db *database, correlation *correlationQueue,
 	logins *loginQueue, roles *roleSwitch, stalled func(bool),
 ) (*analysis, error) {
 	s, cfg := &analysis{service: service{stage: stageAnalysis}}, b.cfg
@@ -67,8 +67,8 @@ func newAnalysis(
 	sender := outbox.New(cfg.Home, log)
 	s.onClose(always(sender.Close))
 	env := module.Env{Database: db.queries, Sender: sender, Log: log}
-	if db.stays != nil {
-		keeper := db.stays.keeper
+	if db.moves != nil {
+		keeper := db.moves.keeper
 		env.Database = datamove.Watched{Keeper: keeper, Database: db.queries}
 		env.Policies = keeper
 		env.WaitMemory = keeper.WaitMemory
@@ -86,9 +86,9 @@ func newAnalysis(
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
 		SizeLimit: b.sizeLimit, Index: b.alertIndex, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
 	}
-	if sightings != nil {
-		c.Share, c.IsShared, c.CountsCluster = sightings.share, sightings.isCounted, true
-		s.onClose(always(func() { sightings.close(log) }))
+	if correlation != nil {
+		c.Share, c.IsShared, c.CountsCluster = correlation.share, correlation.isCounted, true
+		s.onClose(always(func() { correlation.close(log) }))
 	}
 	if cfg.Cluster.Hidden != "yes" {
 		c.Cluster = &alert.Cluster{Name: cfg.Cluster.Name, Node: cfg.Cluster.NodeName}
@@ -99,15 +99,15 @@ func newAnalysis(
 	}
 	s.onClose(s.analyser.Close)
 	s.events = s.analyser
-	if db.stays != nil {
-		db.stays.analyser = s.analyser
-		db.stays.hosts = modules.Hosts()
+	if db.moves != nil {
+		db.moves.analyser = s.analyser
+		db.moves.hosts = modules.Hosts()
 	}
 	s.addAppliers(b, db)
 	s.keepChanging(config.AnalysisService, s.analyser.Sockets)
 	s.run("analysis", s.analyser.Run)
 	s.show(snapshotOf("analysis", func() *statusview.Analysis {
-		return statusview.AnalysisOf(s.analyser, sender.Lost(), sightings.counts())
+		return statusview.AnalysisOf(s.analyser, sender.Lost(), correlation.counts())
 	}))
 	return s, nil
 }

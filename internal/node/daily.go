@@ -45,7 +45,7 @@ func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliverie
 	o.Log = b.taskLog("Old logs")
 	o.Health = health
 	o.Metrics = b.metrics
-	o.Pacer = &b.upkeepPacer
+	o.Pacer = &b.backgroundPacer
 	o.Index = b.alertIndex
 	o.Deliveries = deliveries
 	o.Mail = func(ctx context.Context, to, subject, body string) error {

@@ -74,7 +74,7 @@ type database struct {
 	hosts      *hostfacts.Catalogue
 	scanner    *scanner.Scanner                      // set by newScanner, before any task runs
 	mirror     atomic.Pointer[inventoryindex.Mirror] // nil unless the inventory or findings may go to the indexer
-	stays      *stays                                // also nil if the listener or the analysis is external
+	moves      *dataMoves                            // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
 	watcher    *filetree.Tree // watches etc/shared and var/multigroups
@@ -126,7 +126,7 @@ func newDatabase(ctx context.Context, b *base, roles *roleSwitch, disconnected f
 	}
 	db.maintain(b, roles, disconnected)
 	db.useEmbedded(b)
-	db.keepStays(b)
+	db.followDataMoves(b)
 	db.keepHosts(b)
 	return db, nil
 }
@@ -327,7 +327,7 @@ func (db *database) newMirror(b *base, cfg *config.Config, health *status.Board,
 		AskMaster: func(ctx context.Context, request string) ([]byte, error) {
 			return roles.askMaster(ctx, "inventory", fmt.Appendf(nil, `{"daemon_name":"wazuh-db","message":%q}`, request))
 		},
-		StaleParts:     db.stays.staleParts,
+		StaleParts:     db.moves.staleParts,
 		HighestRemoved: func() int { return keystore.RecordedHighest(b.home) },
 	})
 }

@@ -40,10 +40,10 @@ type apiFunctions struct {
 	shelf    *alertcoverage.Shelf // describes this node's files of alerts to the master
 	executor dapi.Fallback        // runs the functions that the node lacks; nil unless one is configured
 
-	// survey samples this node's state for the web UI. A node without the HTTP API
-	// needs it too, because other nodes query it. surveyOf adapts it to a role.
-	survey       *clusterview.Service
-	surveyConfig clusterview.Config
+	// view samples this node's state for the web UI. A node without the HTTP API
+	// needs it too, because other nodes query it. viewOf adapts it to a role.
+	view       *clusterview.Service
+	viewConfig clusterview.Config
 }
 
 // nodeState gives the API functions access to the state of services that are built after
@@ -77,8 +77,8 @@ func newFunctions(
 		Scans:    db.scans(b),
 		Release:  b.releases.presented,
 	}
-	if db.stays != nil {
-		modules.DataMoves = db.stays.keeper
+	if db.moves != nil {
+		modules.DataMoves = db.moves.keeper
 	}
 	s.parts = []functions.Part{
 		agents, changes, s.manager, ruleset, tokens,
@@ -97,11 +97,11 @@ func newFunctions(
 		s.executor = pool
 		s.run("external executor", pool.Serve)
 	}
-	s.surveyConfig = clusterview.Config{Node: cfg.Cluster.NodeName, Home: b.home, States: files.states, Own: state.vitals}
+	s.viewConfig = clusterview.Config{Node: cfg.Cluster.NodeName, Home: b.home, States: files.states, Own: state.vitals}
 	if analyses {
-		s.surveyConfig.Events = state.receivedEvents
+		s.viewConfig.Events = state.receivedEvents
 	}
-	s.survey = clusterview.New(s.surveyConfig)
+	s.view = clusterview.New(s.viewConfig)
 	return s
 }
 
@@ -162,12 +162,12 @@ func neededDaemons(b *base) dapi.Readiness {
 	return dapi.Readiness{Daemons: daemons, Installed: daemons.Installed, Embedded: embedded, Release: b.releases.presented}
 }
 
-// surveyOf returns the survey service, configured for role r. Exactly one of master and
+// viewOf returns the view of the cluster, configured for role r. Exactly one of master and
 // worker must be set.
-func (s *apiFunctions) surveyOf(r *role, master *clusterview.MasterConfig, worker *clusterview.WorkerConfig) *clusterview.Service {
-	cfg := s.surveyConfig
+func (s *apiFunctions) viewOf(r *role, master *clusterview.MasterConfig, worker *clusterview.WorkerConfig) *clusterview.Service {
+	cfg := s.viewConfig
 	cfg.Master, cfg.Worker, cfg.Health = master, worker, r.clusterHealth
 	cfg.Reports = r.reports
 	cfg.Calls = func() dapi.Caller { return r.requests }
-	return s.survey.With(cfg)
+	return s.view.With(cfg)
 }

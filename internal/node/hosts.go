@@ -18,8 +18,8 @@ func (db *database) keepHosts(b *base) {
 	c := hostfacts.Config{Databases: db.inventory, Platform: db.platformOf, Pacer: &b.pacer, Log: b.taskLog("Database")}
 	c.Agents = func(ctx context.Context) []agent.ID { return db.agentsHere(ctx, b, nil) }
 	c.IsOwn = func(ctx context.Context, id agent.ID) bool { return len(db.agentsHere(ctx, b, []agent.ID{id})) > 0 }
-	if db.stays != nil {
-		c.Standing = db.stays.keeper.Standing
+	if db.moves != nil {
+		c.Standing = db.moves.keeper.Standing
 	}
 	db.hosts = hostfacts.New(c)
 	db.run("facts of hosts", db.hosts.Run)
@@ -37,10 +37,10 @@ func (db *database) agentsHere(ctx context.Context, b *base, ids []agent.ID) (he
 			here = append(here, id)
 		}
 	})
-	if db.stays == nil {
+	if db.moves == nil {
 		return here
 	}
-	return slices.DeleteFunc(here, db.stays.keeper.HasLeft)
+	return slices.DeleteFunc(here, db.moves.keeper.HasLeft)
 }
 
 // platformOf returns the platform in an agent's row, or "" if it can't be read.

@@ -66,8 +66,8 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		keys = localcmd.NewKeyRequests(cfg.Home, b.taskLog("Agents"))
 		port.UnknownKey = keys.Ask
 	}
-	if db.stays != nil {
-		port.Arrived = db.stays.arrived
+	if db.moves != nil {
+		port.Arrived = db.moves.arrived
 	}
 	if s.listener, err = listener.New(port); err != nil {
 		return err
@@ -77,9 +77,9 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		MaxOpen: options.Requests, WaitTime: options.RequestTime, ResponseTime: options.ResponseTime,
 		RepeatTime: options.RepeatTime(), Attempts: options.Attempts, Counts: &s.counts, Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
-	if db.stays != nil {
-		db.stays.listener = s.listener
-		db.stays.requests = requests
+	if db.moves != nil {
+		db.moves.listener = s.listener
+		db.moves.requests = requests
 	}
 	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
 	if db.watcher != nil {

@@ -82,7 +82,7 @@ func newMetrics(ctx context.Context, b *base, files *files, election *election, 
 	s.run("gauges", func(ctx context.Context) error { return updateGauges(ctx, b, files.states, roles) })
 	s.run("descriptors", b.budget.Run)
 	s.run("health of the stores", election.controller.WatchFitness)
-	s.run("survey", functions.survey.Run)
+	s.run("view of the cluster", functions.view.Run)
 	s.show(snapshotOf("descriptors", b.budget.Status))
 	s.show(snapshotOf("conditions", b.health.All))
 	s.show(snapshotOf("", func() statusview.Vitals {

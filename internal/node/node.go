@@ -110,27 +110,27 @@ type instance struct {
 	roles    roleSwitch
 
 	// A service needs a field here only if a later step or state.go uses it.
-	execd     *execdService
-	files     *files
-	election  *election
-	audit     *auditLog
-	tokens    *auth.Service
-	db        *database
-	functions *apiFunctions
-	sightings *sightingQueue
-	logins    *loginQueue
-	runner    *roleRunner
-	local     *localSocket
-	enrol     *enrolmentService
-	analysis  *analysis
-	notify    *notifications
-	monitor   *agentMonitor
-	listen    *agentListener
-	gate      *startGate
-	drain     *drainKeeper
-	syslog    *syslogPorts
-	input     *httpInput
-	http      *httpAPI
+	execd       *execdService
+	files       *files
+	election    *election
+	audit       *auditLog
+	tokens      *auth.Service
+	db          *database
+	functions   *apiFunctions
+	correlation *correlationQueue
+	logins      *loginQueue
+	runner      *roleRunner
+	local       *localSocket
+	enrol       *enrolmentService
+	analysis    *analysis
+	notify      *notifications
+	monitor     *agentMonitor
+	listen      *agentListener
+	gate        *startGate
+	drain       *drainKeeper
+	syslog      *syslogPorts
+	input       *httpInput
+	http        *httpAPI
 
 	isLeaving  atomic.Bool     // see LeaveBalancers
 	stopWanted <-chan struct{} // closed when the context of Run ends
@@ -212,25 +212,25 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 	// Late: n reports on the listener, analysis and HTTP API, which are built later.
 	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.answerRemote)
 	n.add(n.functions)
-	n.sightings = newSightingQueue(b, n.analyser) // Late: n.analysis is built later
+	n.correlation = newCorrelationQueue(b, n.analyser) // Late: n.analysis is built later
 	n.logins = newLoginQueue(b, n.analyser)
 	counts := func() map[string]httpinput.Counts { return n.input.input.Counts() } // Late: n.input is built later
 	senders := newSenders(b, counts)
 	backups := newBackups(b)
 	n.add(backups)
 
-	n.runner, err = newRoleRunner(ctx, b, roles, roleParts{
-		files:     n.files,
-		election:  n.election,
-		tokens:    n.tokens,
-		audit:     n.audit,
-		db:        n.db,
-		functions: n.functions,
-		sightings: n.sightings,
-		logins:    n.logins,
-		senders:   senders,
-		feeds:     feeds.store,
-		backups:   backups.keeper,
+	n.runner, err = newRoleRunner(ctx, b, roles, roleServices{
+		files:       n.files,
+		election:    n.election,
+		tokens:      n.tokens,
+		audit:       n.audit,
+		db:          n.db,
+		functions:   n.functions,
+		correlation: n.correlation,
+		logins:      n.logins,
+		senders:     senders,
+		feeds:       feeds.store,
+		backups:     backups.keeper,
 
 		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },
@@ -272,7 +272,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	n.add(newInventoryIndex(b, n.db, roles))
 
 	stalled := func(is bool) { n.listen.setStalled(is) } // Late: n.listen is built later
-	n.analysis, err = newAnalysis(b, n.files, n.db, n.sightings, n.logins, roles, stalled)
+	n.analysis, err = newAnalysis(b, n.files, n.db, n.correlation, n.logins, roles, stalled)
 	n.add(n.analysis)
 	if err != nil {
 		return err
@@ -306,7 +306,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 }
 
 // buildOperations builds the services for operators. They are built last so that they stop
-// first. Running API requests can then finish, and the upkeep doesn't restore the sockets
+// first. Running API requests can then finish, and the self-repair doesn't restore the sockets
 // of services that are stopping.
 func (n *instance) buildOperations(ctx context.Context) error {
 	b, roles := n.base, &n.roles

@@ -59,7 +59,7 @@ type role struct {
 	requests    requests
 	commands    localsock.Commands
 	nodeNames   func(context.Context) ([]string, error) // returns the names of the master and the connected workers
-	survey      *clusterview.Service
+	view        *clusterview.Service
 	section     func() *config.Cluster
 	reportDrops func(context.Context, drops.Report) error
 
@@ -117,7 +117,7 @@ func (r *role) clusterHealth(ctx context.Context) (nodeinfo.Health, error) {
 type roleRunner struct {
 	service
 	*base
-	roleParts
+	roleServices
 	roles         *roleSwitch
 	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
 	lostMaster    atomic.Bool              // see healthalert.Takeover.SawLoss
@@ -126,19 +126,19 @@ type roleRunner struct {
 	runRoles func(ctx context.Context, first *role) error
 }
 
-// roleParts holds the services that the roles use.
-type roleParts struct {
-	files     *files
-	election  *election
-	tokens    *auth.Service
-	audit     *auditLog
-	db        *database
-	functions *apiFunctions
-	sightings *sightingQueue
-	logins    *loginQueue
-	senders   ingesttoken.Node
-	feeds     *feedsync.Store
-	backups   *dailybackup.Keeper // may be nil
+// roleServices holds the services that the roles use.
+type roleServices struct {
+	files       *files
+	election    *election
+	tokens      *auth.Service
+	audit       *auditLog
+	db          *database
+	functions   *apiFunctions
+	correlation *correlationQueue
+	logins      *loginQueue
+	senders     ingesttoken.Node
+	feeds       *feedsync.Store
+	backups     *dailybackup.Keeper // may be nil
 
 	isReady      func() bool                                      // see instance.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
@@ -153,8 +153,8 @@ type roleParts struct {
 
 // newRoleRunner builds the node's first role, so that an error in it keeps the node from
 // starting.
-func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, parts roleParts) (*roleRunner, error) {
-	s := &roleRunner{service: service{stage: stageRole}, base: b, roleParts: parts, roles: roles, confirmations: registrar.NewConfirmations()}
+func newRoleRunner(ctx context.Context, b *base, roles *roleSwitch, services roleServices) (*roleRunner, error) {
+	s := &roleRunner{service: service{stage: stageRole}, base: b, roleServices: services, roles: roles, confirmations: registrar.NewConfirmations()}
 	first, err := s.buildRole(ctx, s.election.first)
 	if err != nil {
 		return s, err

@@ -142,15 +142,15 @@ func (s *roleSwitch) connectedWorkers() []member.Member {
 
 // Cluster implements webui.ClusterView.
 func (s *roleSwitch) Cluster(ctx context.Context) (*clusterview.Cluster, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) (*clusterview.Cluster, error) { return r.survey.Cluster(ctx) })
+	return withRole(ctx, s, func(ctx context.Context, r *role) (*clusterview.Cluster, error) { return r.view.Cluster(ctx) })
 }
 
 // Files implements webui.ClusterView.
 func (s *roleSwitch) Files(ctx context.Context, q clusterview.FileQuery, basic bool) (clusterview.Files, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) (clusterview.Files, error) { return r.survey.Files(ctx, q, basic) })
+	return withRole(ctx, s, func(ctx context.Context, r *role) (clusterview.Files, error) { return r.view.Files(ctx, q, basic) })
 }
 
 // Log implements webui.ClusterView.
 func (s *roleSwitch) Log(ctx context.Context, node, about string) ([]string, error) {
-	return withRole(ctx, s, func(ctx context.Context, r *role) ([]string, error) { return r.survey.Log(ctx, node, about) })
+	return withRole(ctx, s, func(ctx context.Context, r *role) ([]string, error) { return r.view.Log(ctx, node, about) })
 }

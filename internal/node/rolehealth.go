@@ -17,7 +17,7 @@ import (
 func (s *roleRunner) masterHealth(_ context.Context, r *role) (rolePart, error) {
 	m := r.master
 	m.diagnosis = health.NewMaster(s.diagnosisConfig(r))
-	r.survey = s.functions.surveyOf(r, &clusterview.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.diagnosis.All}, nil)
+	r.view = s.functions.viewOf(r, &clusterview.MasterConfig{Workers: m.workers, Absent: m.absent, Reports: m.diagnosis.All}, nil)
 
 	takeover := healthalert.Takeover{SawLoss: s.lostMaster.Load()}
 	if own := s.election.controller.Replica(); own != nil {
@@ -30,7 +30,7 @@ func (s *roleRunner) masterHealth(_ context.Context, r *role) (rolePart, error) 
 		exchanges: []member.Exchange{m.diagnosis},
 		lateTasks: []task{{"alerts about the cluster", alert}},
 		commands:  []command{{health.Command.Spec(), m.diagnosis.Ask}, {health.ForgetCommand.Spec(), m.diagnosis.Forget}},
-		functions: []functions.Part{r.survey},
+		functions: []functions.Part{r.view},
 	}, nil
 }
 
@@ -90,10 +90,10 @@ func (s *roleRunner) workerHealth(_ context.Context, r *role) (rolePart, error) 
 	}
 	w.diagnosis = health.NewWorker(c)
 	masterIsTestudo := func() bool { return w.requests.MasterIsTestudo() }
-	r.survey = s.functions.surveyOf(r, nil, &clusterview.WorkerConfig{Link: w.link, MasterIsTestudo: masterIsTestudo})
+	r.view = s.functions.viewOf(r, nil, &clusterview.WorkerConfig{Link: w.link, MasterIsTestudo: masterIsTestudo})
 	return rolePart{
 		exchanges: []member.Exchange{w.diagnosis},
 		commands:  []command{{health.Command.Spec(), w.diagnosis.Ask}, {health.ForgetCommand.Spec(), w.diagnosis.Forget}},
-		functions: []functions.Part{r.survey},
+		functions: []functions.Part{r.view},
 	}, nil
 }

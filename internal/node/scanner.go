@@ -69,10 +69,10 @@ func (s scannedAgents) Groups(ctx context.Context, id agent.ID) ([]string, error
 	return groups[id], err
 }
 
-// HasConnected returns true if the node can't know, because it keeps no stays.
+// HasConnected returns true if the node can't know, because it has no db.moves.
 func (s scannedAgents) HasConnected(id agent.ID) bool {
-	if s.db.stays == nil || id == agent.Manager {
+	if s.db.moves == nil || id == agent.Manager {
 		return true
 	}
-	return !s.db.stays.Line(id).Heard.IsZero()
+	return !s.db.moves.Line(id).Heard.IsZero()
 }

@@ -88,11 +88,11 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	})
 	s.onClose(s.indexed.Close)
 
-	b.upkeepPacer.Analysis = pacer.Analysis
-	b.upkeepPacer.IsUpkeep = true
+	b.backgroundPacer.Analysis = pacer.Analysis
+	b.backgroundPacer.IsUpkeep = true
 	b.alertIndex = &alertindex.Indexer{
 		Home:    b.cfg.Home,
-		Pacer:   &b.upkeepPacer,
+		Pacer:   &b.backgroundPacer,
 		Metrics: b.metrics,
 		Log:     b.log.With(logging.Task("Search")),
 		Health:  b.health,

@@ -12,25 +12,25 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// sightingQueue passes this node's events to the master, for frequency rules that count over
+// correlationQueue passes this node's events to the master, for frequency rules that count over
 // the cluster. It outlives roles, so that a change of role loses no events.
-type sightingQueue struct {
+type correlationQueue struct {
 	queue    *correlation.Worker
 	isWorker func() bool
 	analyser func() *analyser.Service
 	sharing  sync.RWMutex // keeps an event from entering queue after a new master has drained it
 }
 
-// newSightingQueue returns nil unless the node takes part in cluster-wide correlation.
-func newSightingQueue(b *base, analyser func() *analyser.Service) *sightingQueue {
+// newCorrelationQueue returns nil unless the node takes part in cluster-wide correlation.
+func newCorrelationQueue(b *base, analyser func() *analyser.Service) *correlationQueue {
 	if !b.cfg.Testudo.Correlation.Cluster || !b.plan.Embeds(config.AnalysisService) {
 		return nil
 	}
-	return &sightingQueue{queue: correlation.NewWorker(b.health, b.log), isWorker: b.isWorker, analyser: analyser}
+	return &correlationQueue{queue: correlation.NewWorker(b.health, b.log), isWorker: b.isWorker, analyser: analyser}
 }
 
 // share passes one of this node's events to the master, which may be this node.
-func (q *sightingQueue) share(record []byte) {
+func (q *correlationQueue) share(record []byte) {
 	q.sharing.RLock()
 	defer q.sharing.RUnlock()
 	if q.isWorker() {
@@ -41,10 +41,10 @@ func (q *sightingQueue) share(record []byte) {
 }
 
 // isCounted reports whether the master counts the events that share passes on.
-func (q *sightingQueue) isCounted() bool { return !q.isWorker() || !q.queue.IsRefused() }
+func (q *correlationQueue) isCounted() bool { return !q.isWorker() || !q.queue.IsRefused() }
 
 // close logs the events that the master hasn't confirmed. Call it when the role has ended.
-func (q *sightingQueue) close(log *slog.Logger) {
+func (q *correlationQueue) close(log *slog.Logger) {
 	if unsent := len(q.queue.Drain()); unsent > 0 {
 		log.Warn("The node stops before the master has got some of its events; rules that count over all nodes miss them.", slog.Int("events", unsent))
 	}
@@ -53,7 +53,7 @@ func (q *sightingQueue) close(log *slog.Logger) {
 // masterCorrelation receives the workers' events. It first counts those that this node couldn't send
 // while it was a worker.
 func (s *roleRunner) masterCorrelation(context.Context, *role) (rolePart, error) {
-	q := s.sightings
+	q := s.correlation
 	if q == nil {
 		return rolePart{}, nil
 	}
@@ -69,15 +69,15 @@ func (s *roleRunner) masterCorrelation(context.Context, *role) (rolePart, error)
 
 // workerCorrelation sends this worker's events to the master.
 func (s *roleRunner) workerCorrelation(context.Context, *role) (rolePart, error) {
-	if s.sightings == nil {
+	if s.correlation == nil {
 		return rolePart{}, nil
 	}
-	return rolePart{exchanges: []member.Exchange{s.sightings.queue}}, nil
+	return rolePart{exchanges: []member.Exchange{s.correlation.queue}}, nil
 }
 
 // counts returns how many events this worker has sent and dropped. It returns nil on the
 // master, and if q is nil.
-func (q *sightingQueue) counts() map[string]uint64 {
+func (q *correlationQueue) counts() map[string]uint64 {
 	if q == nil || !q.isWorker() {
 		return nil
 	}

@@ -19,8 +19,8 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// stays connects the keeper of agents' stays with the listener, the analysis and the current role.
-type stays struct {
+// dataMoves connects the keeper of agents' moving data with the listener, the analysis and the current role.
+type dataMoves struct {
 	keeper *datamove.Keeper
 	store  *agentdb.Store
 	ask    atomic.Pointer[askNodes] // of the current role
@@ -34,12 +34,12 @@ type stays struct {
 
 type askNodes func(context.Context, agentdata.Question) (agentdata.Roll, error)
 
-// keepStays sets db.stays, unless one of Wazuh's daemons receives or analyses agents' reports.
-func (db *database) keepStays(b *base) {
+// followDataMoves sets db.moves, unless one of Wazuh's daemons receives or analyses agents' reports.
+func (db *database) followDataMoves(b *base) {
 	if !b.plan.AcceptsAgents() || !b.plan.Embeds(config.AnalysisService) {
 		return
 	}
-	s := &stays{store: db.store}
+	s := &dataMoves{store: db.store}
 	name := b.cfg.Cluster.NodeName
 	s.keeper = datamove.Open(datamove.Config{
 		Home: b.home, Databases: db.inventory, Agents: s, Analysis: s, Cluster: s, Log: b.taskLog("Database"),
@@ -60,8 +60,8 @@ func (db *database) keepStays(b *base) {
 			}
 		},
 	})
-	db.stays = s
-	db.run("agents' stays", s.keeper.Run)
+	db.moves = s
+	db.run("moves of agents' data", s.keeper.Run)
 	db.onClose(always(s.keeper.Close))
 }
 
@@ -77,7 +77,7 @@ func (b *base) mayHaveKey(id agent.ID) bool {
 
 // masterDataMoves lets the nodes ask each other for an agent's data, through the master.
 func (s *roleRunner) masterDataMoves(_ context.Context, r *role) (rolePart, error) {
-	moves := s.db.stays
+	moves := s.db.moves
 	if moves == nil {
 		return rolePart{}, nil
 	}
@@ -91,7 +91,7 @@ func (s *roleRunner) masterDataMoves(_ context.Context, r *role) (rolePart, erro
 }
 
 func (s *roleRunner) workerDataMoves(context.Context, *role) (rolePart, error) {
-	moves := s.db.stays
+	moves := s.db.moves
 	if moves == nil {
 		return rolePart{}, nil
 	}
@@ -100,7 +100,7 @@ func (s *roleRunner) workerDataMoves(context.Context, *role) (rolePart, error) {
 	return rolePart{exchanges: []member.Exchange{end}}, nil
 }
 
-func (s *stays) askNodes(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {
+func (s *dataMoves) askNodes(ctx context.Context, q agentdata.Question) (agentdata.Roll, error) {
 	ask := s.ask.Load()
 	if ask == nil {
 		return agentdata.Roll{}, errRoleChanged()
@@ -109,7 +109,7 @@ func (s *stays) askNodes(ctx context.Context, q agentdata.Question) (agentdata.R
 }
 
 // AskAll implements datamove.Cluster.
-func (s *stays) AskAll(ctx context.Context, payload []byte) datamove.Roll {
+func (s *dataMoves) AskAll(ctx context.Context, payload []byte) datamove.Roll {
 	roll, err := s.askNodes(ctx, agentdata.Question{Request: payload})
 	if err != nil {
 		return datamove.Roll{Absent: true}
@@ -118,20 +118,20 @@ func (s *stays) AskAll(ctx context.Context, payload []byte) datamove.Roll {
 }
 
 // Ask implements datamove.Cluster.
-func (s *stays) Ask(ctx context.Context, node string, payload []byte) ([]byte, error) {
+func (s *dataMoves) Ask(ctx context.Context, node string, payload []byte) ([]byte, error) {
 	roll, err := s.askNodes(ctx, agentdata.Question{Node: node, Request: payload})
 	return roll.Replies[node], err
 }
 
 // arrived implements listener.Config.Arrived.
-func (s *stays) arrived(text string, first envelope.Counter, before listener.Stay) {
+func (s *dataMoves) arrived(text string, first envelope.Counter, before listener.Stay) {
 	if id, err := agent.ParseID(text); err == nil && id != agent.Manager {
 		s.keeper.Arrive(id, first.Number(), first.IsEarly(), datamove.Line(before))
 	}
 }
 
 // Line implements datamove.Agents.
-func (s *stays) Line(id agent.ID) datamove.Line {
+func (s *dataMoves) Line(id agent.ID) datamove.Line {
 	if s.listener == nil { // the node has failed to start
 		return datamove.Line{}
 	}
@@ -139,33 +139,33 @@ func (s *stays) Line(id agent.ID) datamove.Line {
 }
 
 // Send implements datamove.Agents.
-func (s *stays) Send(id agent.ID, command string) {
+func (s *dataMoves) Send(id agent.ID, command string) {
 	_ = s.listener.Send(id.String(), []byte("#!-"+command)) // the data remains stale without a reply
 }
 
 // Request implements datamove.Agents.
-func (s *stays) Request(ctx context.Context, id agent.ID, text string) ([]byte, error) {
+func (s *dataMoves) Request(ctx context.Context, id agent.ID, text string) ([]byte, error) {
 	return s.requests.AskQuietly(ctx, id.String(), []byte(text))
 }
 
 // HasEventsOf implements datamove.Analysis.
-func (s *stays) HasEventsOf(id agent.ID) bool { return s.analyser.HasEventsOf(id.String()) }
+func (s *dataMoves) HasEventsOf(id agent.ID) bool { return s.analyser.HasEventsOf(id.String()) }
 
 // Memory implements datamove.Analysis.
-func (s *stays) Memory(id agent.ID) (datamove.Memory, error) {
+func (s *dataMoves) Memory(id agent.ID) (datamove.Memory, error) {
 	name, _, _ := s.store.Registration(id)
 	logs, err := s.analyser.LastLogs(name)
 	return datamove.Memory{Logs: logs, Hosts: s.hosts.ScannedBy(id.String())}, err
 }
 
 // SetMemory implements datamove.Analysis.
-func (s *stays) SetMemory(id agent.ID, m datamove.Memory) error {
+func (s *dataMoves) SetMemory(id agent.ID, m datamove.Memory) error {
 	name, _, _ := s.store.Registration(id)
 	return errors.Join(s.analyser.SetLastLogs(name, m.Logs), s.hosts.Adopt(id.String(), m.Hosts))
 }
 
 // staleParts implements inventoryindex.Config.StaleParts. s may be nil.
-func (s *stays) staleParts(id agent.ID) agenttable.Parts {
+func (s *dataMoves) staleParts(id agent.ID) agenttable.Parts {
 	if s == nil {
 		return 0
 	}
