@@ -14,7 +14,7 @@ import (
 // masterInbox builds the master's record of who deals with which alerts.
 func (s *roleRunner) masterInbox(_ context.Context, r *role) (rolePart, error) {
 	f := s.functions
-	end := inbox.NewBook(inbox.Config{
+	end := inbox.NewStore(inbox.Config{
 		Home:     s.home,
 		Tables:   r.tables,
 		Visible:  f.alerts.VisibleTo,
@@ -48,5 +48,5 @@ func (s *roleRunner) masterInbox(_ context.Context, r *role) (rolePart, error) {
 func (s *roleRunner) workerInbox(context.Context, *role) (rolePart, error) {
 	end := inbox.NewCopy()
 	s.functions.alerts.UseInbox(end)
-	return rolePart{exchanges: []member.Exchange{end}, functions: []functions.Part{(*inbox.Book)(nil)}}, nil
+	return rolePart{exchanges: []member.Exchange{end}, functions: []functions.Part{(*inbox.Store)(nil)}}, nil
 }

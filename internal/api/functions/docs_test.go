@@ -76,7 +76,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		alertapi.Functions{},
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
-		new(inbox.Book),
+		new(inbox.Store),
 		fleetapi.New(fleetapi.Config{}),
 		editapi.New(editapi.Config{}),
 		moduleapi.New(moduleapi.Config{}),

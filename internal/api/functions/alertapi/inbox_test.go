@@ -27,7 +27,7 @@ func (w *world) useInbox() {
 	home, err := confine.Open(dir)
 	check.Must(w.t, err)
 	w.t.Cleanup(func() { home.Close() })
-	book := inbox.NewBook(inbox.Config{
+	store := inbox.NewStore(inbox.Config{
 		Home:          home,
 		Visible:       w.nodes[0].VisibleTo,
 		IsFormer:      w.nodes[0].cfg.IsFormer,
@@ -35,11 +35,11 @@ func (w *world) useInbox() {
 		Log:           slog.New(slog.DiscardHandler),
 	})
 	var running sync.WaitGroup
-	running.Go(func() { book.Run(w.t.Context()) })
+	running.Go(func() { store.Run(w.t.Context()) })
 	w.t.Cleanup(running.Wait)
-	w.book = book
+	w.inbox = store
 	for _, n := range w.nodes {
-		n.UseInbox(book)
+		n.UseInbox(store)
 	}
 }
 

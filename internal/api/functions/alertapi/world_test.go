@@ -155,7 +155,7 @@ type world struct {
 	nodes  []*testNode
 	losses []Loss
 	saved  *Saved
-	book   *inbox.Book // nil without an inbox
+	inbox  *inbox.Store // nil without an inbox
 	*Cluster
 
 	mu       sync.Mutex
@@ -199,7 +199,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		}
 		return list
 	}}.Functions()
-	functions = append(functions, w.book.Functions()...)
+	functions = append(functions, w.inbox.Functions()...)
 	f := functions[slices.IndexFunc(functions, func(f dapi.Function) bool { return f.Name == r.Function.Name })]
 	answer, err := f.Run(ctx, &dapi.Call{User: r.User, Permissions: r.Permissions}, args.JSON())
 	if err != nil {

@@ -52,7 +52,7 @@ func (r *Request) validate() error {
 }
 
 // act applies a request to the groups whose state allows it, and commits the change.
-func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, error) {
+func (s *Store) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, error) {
 	if !MayAct(c.Permissions) {
 		return nil, rbac.Denied(agentResource)
 	}
@@ -60,20 +60,20 @@ func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, erro
 	if err := r.validate(); err != nil {
 		return nil, err
 	}
-	tickets, err := b.unseal(r.Tickets)
+	tickets, err := s.unseal(r.Tickets)
 	if err != nil {
 		return nil, err
 	}
-	isLimited, err := b.permit(ctx, c.Permissions, tickets)
+	isLimited, err := s.permit(ctx, c.Permissions, tickets)
 	if err != nil {
 		return nil, err
 	}
 
-	b.writing.Lock()
-	defer b.writing.Unlock()
+	s.writing.Lock()
+	defer s.writing.Unlock()
 	now := time.Now().UTC()
 	done := &act{
-		Serial: b.log.nextSerial(now),
+		Serial: s.log.nextSerial(now),
 		Time:   now.Truncate(time.Millisecond),
 		User:   cmp.Or(c.User, r.Author, "(local)"),
 		Action: r.Action,
@@ -83,7 +83,7 @@ func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, erro
 	out := &Outcome{Changed: []*Entry{}, Skipped: []string{}}
 	for i := range tickets {
 		t := &tickets[i]
-		earlier := b.threadOf(&t.Sight)
+		earlier := s.threadOf(&t.Sight)
 		obstacle := earlier.obstacle(done, t, r.KeepsOwner)
 		if obstacle == "" {
 			t.StaysTaken = r.Action == Close && earlier.isTakenBeyond(&t.Cover)
@@ -97,7 +97,7 @@ func (b *Book) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, erro
 			noted.Groups = append(noted.Groups, t.Sight)
 		}
 	}
-	return out, b.append(ctx, isLimited, done, noted)
+	return out, s.append(ctx, isLimited, done, noted)
 }
 
 // Names returns a short name for each changed group.
@@ -110,10 +110,10 @@ func (o Outcome) Names() []string {
 }
 
 // unseal opens tickets, and leaves out repeated ones.
-func (b *Book) unseal(texts []string) (tickets []ticket, _ error) {
-	b.mu.RLock()
-	h := b.head
-	b.mu.RUnlock()
+func (s *Store) unseal(texts []string) (tickets []ticket, _ error) {
+	s.mu.RLock()
+	h := s.head
+	s.mu.RUnlock()
 	var u unpacker
 	room := maxActBytes / 2
 	for i, text := range texts {
@@ -162,8 +162,8 @@ func (t thread) obstacle(a *act, seen *ticket, keepsOwner bool) string {
 	return ""
 }
 
-// append commits the acts, and skips any act without groups. The caller holds b.writing.
-func (b *Book) append(ctx context.Context, hasQuota bool, acts ...*act) error {
+// append commits the acts, and skips any act without groups. The caller holds s.writing.
+func (s *Store) append(ctx context.Context, hasQuota bool, acts ...*act) error {
 	acts = slices.DeleteFunc(acts, func(a *act) bool { return len(a.Groups) == 0 })
 	records := map[string][]byte{}
 	for _, a := range acts {
@@ -171,20 +171,20 @@ func (b *Book) append(ctx context.Context, hasQuota bool, acts ...*act) error {
 		if !hasQuota {
 			continue
 		}
-		if err := b.checkQuota(a); err != nil {
+		if err := s.checkQuota(a); err != nil {
 			return err
 		}
 	}
-	if err := b.makeRoom(ctx); err != nil {
+	if err := s.makeRoom(ctx); err != nil {
 		return err
 	}
-	if err := b.commit(ctx, b.head, records); err != nil { // without acts, this confirms that the node is still the master
+	if err := s.commit(ctx, s.head, records); err != nil { // without acts, this confirms that the node is still the master
 		return err
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, a := range acts {
-		b.log.add(a)
+		s.log.add(a)
 	}
 	return nil
 }

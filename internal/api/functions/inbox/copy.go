@@ -24,23 +24,23 @@ type page struct {
 }
 
 // Offer implements member.Exchange.
-func (b *Book) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
-	fanout.HandleSlow(mux, protocol.Command, fanout.MaxRequest, b.changesAfter)
+func (s *Store) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
+	fanout.HandleSlow(mux, protocol.Command, fanout.MaxRequest, s.changesAfter)
 	return func(context.Context) {}
 }
 
-func (b *Book) changesAfter(ctx context.Context, payload []byte) ([]byte, error) {
+func (s *Store) changesAfter(ctx context.Context, payload []byte) ([]byte, error) {
 	have, err := fanout.Parse[Version](payload)
 	if err != nil {
 		return nil, err
 	}
-	if err := b.ready(ctx); err != nil {
+	if err := s.ready(ctx); err != nil {
 		return nil, err
 	}
-	b.mu.RLock()
-	epoch := b.log.epoch
-	entries := b.log.entries
-	b.mu.RUnlock()
+	s.mu.RLock()
+	epoch := s.log.epoch
+	entries := s.log.entries
+	s.mu.RUnlock()
 	if have.Epoch != epoch || have.Entries < 0 {
 		have = Version{Epoch: epoch}
 	}

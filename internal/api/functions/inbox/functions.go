@@ -19,28 +19,28 @@ const (
 // feature tells workers that their master has an inbox.
 const feature = "inbox"
 
-// Functions implements functions.Part. A worker has a nil Book, whose functions say why the master
+// Functions implements functions.Part. A worker has a nil Store, whose functions say why the master
 // can't answer.
-func (b *Book) Functions() []dapi.Function {
+func (s *Store) Functions() []dapi.Function {
 	return []dapi.Function{
-		define(b, StatusFunction, b.status),
-		define(b, DescribeFunction, b.describe, readAction),
-		define(b, "get_history", b.history, readAction),
-		define(b, "act", b.act, readAction, TriageAction),
+		define(s, StatusFunction, s.status),
+		define(s, DescribeFunction, s.describe, readAction),
+		define(s, "get_history", s.history, readAction),
+		define(s, "act", s.act, readAction, TriageAction),
 	}
 }
 
-func define[A, R any](b *Book, name string, run func(context.Context, *dapi.Call, A) (R, error), actions ...string) dapi.Function {
+func define[A, R any](s *Store, name string, run func(context.Context, *dapi.Call, A) (R, error), actions ...string) dapi.Function {
 	f := dapi.Function{Module: Module, Name: name, Type: dapi.LocalMaster, Feature: feature}
 	for _, action := range actions {
 		f.Needs = append(f.Needs, dapi.Permission{Action: action, Resource: agentResource})
 	}
 	return dapi.Typed(f, func(ctx context.Context, c *dapi.Call, args A) (result.Result, error) {
-		if b == nil {
+		if s == nil {
 			why := cmp.Or(c.WhyAlone, "the request isn't for the master")
 			return nil, errcode.New(errcode.NoInbox, "this node can't ask the master, because "+why)
 		}
-		if err := b.ready(ctx); err != nil {
+		if err := s.ready(ctx); err != nil {
 			return nil, err
 		}
 		data, err := run(ctx, c, args)

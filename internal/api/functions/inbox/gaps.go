@@ -63,13 +63,13 @@ type restoreNote struct {
 var restoreFile = statefile.File[restoreNote]{Name: layout.InboxRestore, Version: 1}
 
 // withNewGaps adds the gaps of accidents to a head that was just loaded.
-func (b *Book) withNewGaps(ctx context.Context, h head) head {
-	gaps := b.store.Gaps(ctx)
-	note, err := statefile.Load(b.cfg.Home, restoreFile)
+func (s *Store) withNewGaps(ctx context.Context, h head) head {
+	gaps := s.table.Gaps(ctx)
+	note, err := statefile.Load(s.cfg.Home, restoreFile)
 	if err == nil {
 		gaps = append(gaps, note.Gap)
 	} else if !errors.Is(err, fs.ErrNotExist) {
-		b.cfg.Log.Warn("Can't read when the inbox was restored, so its history may not name that gap; delete the file.",
+		s.cfg.Log.Warn("Can't read when the inbox was restored, so its history may not name that gap; delete the file.",
 			slog.Any("error", err))
 	}
 	for _, g := range gaps {

@@ -37,7 +37,7 @@ type History struct {
 	Gaps  []Gap    `json:"gaps,omitempty"` // within the period
 }
 
-func (b *Book) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*History, error) {
+func (s *Store) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*History, error) {
 	if c.Permissions.DeniesAll(readAction, agentResource) {
 		return nil, rbac.Denied(agentResource)
 	}
@@ -48,15 +48,15 @@ func (b *Book) history(ctx context.Context, c *dapi.Call, q HistoryQuery) (*Hist
 	if q.Offset < 0 || q.Limit < 0 || q.Limit > MaxHistory {
 		return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("the limit must be from 1 to %d, and the offset 0 or more", MaxHistory))
 	}
-	v, err := b.viewerOf(ctx, c.Permissions, q.Group)
+	v, err := s.viewerOf(ctx, c.Permissions, q.Group)
 	if err != nil {
 		return nil, err
 	}
 
-	b.mu.RLock()
-	entries := b.log.entries
-	h := &History{Items: []*Entry{}, Gaps: b.head.gapsWithin(since, until)}
-	b.mu.RUnlock()
+	s.mu.RLock()
+	entries := s.log.entries
+	h := &History{Items: []*Entry{}, Gaps: s.head.gapsWithin(since, until)}
+	s.mu.RUnlock()
 	matches := q.matcher()
 	for _, e := range slices.Backward(entries) {
 		isInPeriod := !e.Time.Before(since) && (until.IsZero() || e.Time.Before(until))

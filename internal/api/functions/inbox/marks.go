@@ -9,13 +9,13 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// Version identifies a state of a Book. Within one epoch, a Book only grows.
+// Version identifies a state of a Store. Within one epoch, a Store only grows.
 type Version struct {
 	Epoch   string `json:"epoch"`
 	Entries int    `json:"entries"`
 }
 
-// Source supplies a node's Marks. Book and Copy implement it.
+// Source supplies a node's Marks. Store and Copy implement it.
 type Source interface {
 	// Marks returns marks that are at least as new as a version.
 	Marks(ctx context.Context, since Version) (*Marks, error)

@@ -26,20 +26,20 @@ type viewer func(*Sight) bool
 
 func (v viewer) sees(s *Sight) bool { return v == nil || v(s) }
 
-func (b *Book) viewerOf(ctx context.Context, p rbac.Permissions, group string) (viewer, error) {
-	visible, err := b.cfg.Visible(ctx, p, group)
+func (s *Store) viewerOf(ctx context.Context, p rbac.Permissions, group string) (viewer, error) {
+	visible, err := s.cfg.Visible(ctx, p, group)
 	if visible == nil || err != nil {
 		return nil, err
 	}
-	return func(s *Sight) bool { return visible(s.Agent) && !b.isFormer(s) }, nil
+	return func(seen *Sight) bool { return visible(seen.Agent) && !s.isFormer(seen) }, nil
 }
 
 // permit fails unless a user may read and change all the groups. It reports whether the user has
 // these rights only for some agents.
-func (b *Book) permit(ctx context.Context, p rbac.Permissions, tickets []ticket) (isLimited bool, _ error) {
+func (s *Store) permit(ctx context.Context, p rbac.Permissions, tickets []ticket) (isLimited bool, _ error) {
 	triageAsRead := p.Inherit(TriageAction, parentAction).Inherit(readAction, TriageAction)
 	for _, right := range []rbac.Permissions{p, triageAsRead} {
-		v, err := b.viewerOf(ctx, right, "")
+		v, err := s.viewerOf(ctx, right, "")
 		if err != nil {
 			return false, err
 		}

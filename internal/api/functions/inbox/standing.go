@@ -16,10 +16,10 @@ type Status struct {
 	Gaps    []Gap   `json:"gaps,omitempty"`
 }
 
-func (b *Book) status(context.Context, *dapi.Call, struct{}) (Status, error) {
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return Status{Version{b.log.epoch, len(b.log.entries)}, b.head.gapsWithin(time.Time{}, time.Time{})}, nil
+func (s *Store) status(context.Context, *dapi.Call, struct{}) (Status, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return Status{Version{s.log.epoch, len(s.log.entries)}, s.head.gapsWithin(time.Time{}, time.Time{})}, nil
 }
 
 // maxClockLead is how far a node's clock and date may be ahead of the master's.
@@ -30,25 +30,25 @@ type describeArgs struct {
 }
 
 // describe returns the standing of each group of a search, or nil for a group that the user may not see.
-func (b *Book) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([]*Standing, error) {
+func (s *Store) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([]*Standing, error) {
 	if len(args.Groups) > MaxGroups {
 		return nil, errcode.New(errcode.InvalidAct, "there are too many groups")
 	}
-	v, err := b.viewerOf(ctx, c.Permissions, "")
+	v, err := s.viewerOf(ctx, c.Permissions, "")
 	if err != nil {
 		return nil, err
 	}
 
-	b.saveHead(ctx)
-	b.mu.RLock()
-	defer b.mu.RUnlock()
+	s.saveHead(ctx)
+	s.mu.RLock()
+	defer s.mu.RUnlock()
 	list := make([]*Standing, len(args.Groups))
 	for i := range args.Groups {
 		seen := ticket{Sight: args.Groups[i]}
 		if !v.sees(&seen.Sight) {
 			continue
 		}
-		t := b.threadOf(&seen.Sight)
+		t := s.threadOf(&seen.Sight)
 		list[i] = t.standing(&seen.Sight)
 		if len(t) > 0 {
 			seen.Serial = t[len(t)-1].Serial
@@ -56,7 +56,7 @@ func (b *Book) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([
 		seen.endBy(time.Now().Add(maxClockLead))
 		seen.IsLimited = v != nil && seen.Query != ""
 		if len(seen.Spans) > 0 {
-			list[i].Ticket = b.head.seal(&seen)
+			list[i].Ticket = s.head.seal(&seen)
 		}
 	}
 	return list, nil
@@ -64,16 +64,18 @@ func (b *Book) describe(ctx context.Context, c *dapi.Call, args describeArgs) ([
 
 // threadOf returns the entries of a group. If the agent's id was given again, it keeps the entries
 // about the former and the present holder apart.
-func (b *Book) threadOf(seen *Sight) (t thread) {
-	for _, e := range b.log.threads[seen.Key] {
-		if e.AgentName == seen.AgentName || !b.isFormer(e.Sight) && !b.isFormer(seen) {
+func (s *Store) threadOf(seen *Sight) (t thread) {
+	for _, e := range s.log.threads[seen.Key] {
+		if e.AgentName == seen.AgentName || !s.isFormer(e.Sight) && !s.isFormer(seen) {
 			t = append(t, e)
 		}
 	}
 	return t
 }
 
-func (b *Book) isFormer(s *Sight) bool { return b.cfg.IsFormer(s.Agent, agent.HashName(s.AgentName)) }
+func (s *Store) isFormer(seen *Sight) bool {
+	return s.cfg.IsFormer(seen.Agent, agent.HashName(seen.AgentName))
+}
 
 func (t thread) standing(seen *Sight) *Standing {
 	s := &Standing{State: Open, TakenBy: t.owner(), Open: seen.Open, Reopened: t.isReopened(seen)}

@@ -43,7 +43,7 @@ func allFunctions() map[string]dapi.Function {
 		auth.New(auth.Config{}),
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
-		(*inbox.Book)(nil),
+		(*inbox.Store)(nil),
 		fleetapi.New(fleetapi.Config{}),
 	}}) {
 		byKey[f.Key()] = f

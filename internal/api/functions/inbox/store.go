@@ -43,7 +43,7 @@ var Table = &ledger.Declaration{
 	Unreadable:   inboxUnreadable,
 }
 
-// Config configures a Book.
+// Config configures a Store.
 type Config struct {
 	Home   confine.Dir
 	Tables *ledger.Tables
@@ -61,10 +61,10 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// Book is the master's inbox during one term. It is safe for concurrent use.
-type Book struct {
+// Store is the master's inbox during one term. It is safe for concurrent use.
+type Store struct {
 	cfg         Config
-	store       *ledger.Store
+	table       *ledger.Store
 	limits      limits
 	tried       chan struct{} // closed after the first attempt to load
 	isHeadSaved atomic.Bool   // the table has the current head
@@ -77,21 +77,21 @@ type Book struct {
 	log     *log
 }
 
-// NewBook returns a Book, which answers once Run has loaded it.
-func NewBook(cfg Config) *Book {
-	return &Book{cfg: cfg, store: cfg.Tables.Store(Table), limits: defaultLimits, tried: make(chan struct{})}
+// NewStore returns a Store, which answers once Run has loaded it.
+func NewStore(cfg Config) *Store {
+	return &Store{cfg: cfg, table: cfg.Tables.Store(Table), limits: defaultLimits, tried: make(chan struct{})}
 }
 
-// Run loads the book, and then drops expired acts until ctx ends.
-func (b *Book) Run(ctx context.Context) error {
-	isLoaded := b.load(ctx)
-	close(b.tried)
-	if !isLoaded && wakeup.Wait(ctx, b.store.Opened()) {
-		b.load(ctx)
+// Run loads the store, and then drops expired acts until ctx ends.
+func (s *Store) Run(ctx context.Context) error {
+	isLoaded := s.load(ctx)
+	close(s.tried)
+	if !isLoaded && wakeup.Wait(ctx, s.table.Opened()) {
+		s.load(ctx)
 	}
 	for ctx.Err() == nil {
-		if err := b.prune(ctx); err != nil && ctx.Err() == nil {
-			b.cfg.Log.Warn("Can't drop expired entries from the inbox; trying again later.", slog.Any("error", err))
+		if err := s.prune(ctx); err != nil && ctx.Err() == nil {
+			s.cfg.Log.Warn("Can't drop expired entries from the inbox; trying again later.", slog.Any("error", err))
 		}
 		lifecycle.Sleep(ctx, pruneEvery)
 	}
@@ -99,76 +99,76 @@ func (b *Book) Run(ctx context.Context) error {
 }
 
 // load reads the ledger's table, and reports whether it has succeeded.
-func (b *Book) load(ctx context.Context) bool {
-	stored, err := b.store.Load(ctx)
+func (s *Store) load(ctx context.Context) bool {
+	stored, err := s.table.Load(ctx)
 	h, acts := decodeTable(stored)
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.failure = err
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failure = err
 	if err != nil { // the store has raised inboxUnreadable
 		return false
 	}
 
-	b.isHeadSaved.Store(h.Secret != nil)
+	s.isHeadSaved.Store(h.Secret != nil)
 	if h.Secret == nil {
 		h.Secret = []byte(rand.Text())
 	}
-	b.head = b.withNewGaps(ctx, h)
-	b.log = newLog(acts)
-	if !slices.Equal(b.head.Gaps, h.Gaps) {
-		b.isHeadSaved.Store(false)
-		b.saveHead(ctx)
+	s.head = s.withNewGaps(ctx, h)
+	s.log = newLog(acts)
+	if !slices.Equal(s.head.Gaps, h.Gaps) {
+		s.isHeadSaved.Store(false)
+		s.saveHead(ctx)
 	}
 	return true
 }
 
-// ready waits for the first attempt to load, and fails unless the book is loaded.
-func (b *Book) ready(ctx context.Context) error {
+// ready waits for the first attempt to load, and fails unless the store is loaded.
+func (s *Store) ready(ctx context.Context) error {
 	select {
-	case <-b.tried:
+	case <-s.tried:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	if b.failure != nil {
-		return errcode.Wrap(errcode.NoInbox, "the master can't read it; 'testudo doctor' there says why", b.failure)
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.failure != nil {
+		return errcode.Wrap(errcode.NoInbox, "the master can't read it; 'testudo doctor' there says why", s.failure)
 	}
 	return nil
 }
 
 // Marks implements Source.
-func (b *Book) Marks(ctx context.Context, _ Version) (*Marks, error) {
-	if err := b.ready(ctx); err != nil {
+func (s *Store) Marks(ctx context.Context, _ Version) (*Marks, error) {
+	if err := s.ready(ctx); err != nil {
 		return nil, err
 	}
-	b.mu.RLock()
-	defer b.mu.RUnlock()
-	return b.log.marks, nil
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.log.marks, nil
 }
 
-// commit stores records together with a head. The caller holds b.writing.
-func (b *Book) commit(ctx context.Context, h head, records ledger.Records) error {
+// commit stores records together with a head. The caller holds s.writing.
+func (s *Store) commit(ctx context.Context, h head, records ledger.Records) error {
 	h.Saved = time.Now().UTC()
 	records[headKey], _ = pack(&h)
-	err := b.store.Commit(ctx, records)
+	err := s.table.Commit(ctx, records)
 	if errors.Is(err, ledger.ErrDeposed) {
 		return errcode.Wrap(errcode.MasterChanged, nil, err)
 	}
 	if err != nil {
 		return errcode.Wrap(errcode.NoInbox, "the master can't store the change: "+err.Error(), err)
 	}
-	b.isHeadSaved.Store(true)
+	s.isHeadSaved.Store(true)
 	return nil
 }
 
 // saveHead stores a new secret or gap, so that it outlasts a failover. After a failure, the next
 // search or change tries again.
-func (b *Book) saveHead(ctx context.Context) {
-	if b.isHeadSaved.Load() {
+func (s *Store) saveHead(ctx context.Context) {
+	if s.isHeadSaved.Load() {
 		return
 	}
-	b.writing.Lock()
-	defer b.writing.Unlock()
-	_ = b.commit(ctx, b.head, ledger.Records{})
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	_ = s.commit(ctx, s.head, ledger.Records{})
 }

@@ -24,9 +24,9 @@ import (
 
 const ofAgent1 = `{"rbac_mode":"white","agent:read":{"agent:id:001":"allow"},"alert:triage":{"agent:id:001":"allow"}}`
 
-// desk is the Book of a fixed master.
+// desk is the Store of a fixed master.
 type desk struct {
-	*Book
+	*Store
 	t   testing.TB
 	dir string
 }
@@ -36,7 +36,7 @@ func openDesk(t testing.TB, dir string) *desk {
 	home, err := confine.Open(dir)
 	check.Must(t, err)
 	t.Cleanup(func() { home.Close() })
-	b := NewBook(Config{
+	s := NewStore(Config{
 		Home: home, Tables: ledgertest.Master(home, nil), Log: slog.New(slog.DiscardHandler),
 		IsFormer: func(_ agent.ID, name agent.NameHash) bool { return name == agent.HashName("former") },
 		Visible: func(_ context.Context, p rbac.Permissions, _ string) (func(agent.ID) bool, error) {
@@ -46,9 +46,9 @@ func openDesk(t testing.TB, dir string) *desk {
 			return func(id agent.ID) bool { return p.Allows(readAction, "agent:id:"+id.String()) }, nil
 		},
 	})
-	b.load(t.Context())
-	close(b.tried)
-	return &desk{b, t, dir}
+	s.load(t.Context())
+	close(s.tried)
+	return &desk{s, t, dir}
 }
 
 func as(name string) *dapi.Call { return &dapi.Call{User: name, Permissions: rbac.All()} }
@@ -162,7 +162,7 @@ func TestAct_RefusesWholeRequests(t *testing.T) {
 	}
 }
 
-func TestBook_IsBounded(t *testing.T) {
+func TestStore_IsBounded(t *testing.T) {
 	for _, l := range []limits{{entries: 20, bytes: 1 << 20}, {entries: 1000, bytes: 6000}} {
 		d := openDesk(t, t.TempDir())
 		d.limits = l
