@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Tokens holds the tokens, by hash (docs/internals/senders.md).
+// Tokens holds the tokens, by hash (docs/internals/ingest-tokens.md).
 var Tokens = &ledger.Declaration{
 	Name:      tableName,
 	Holds:     "the senders' tokens for the HTTP input",

@@ -1,4 +1,4 @@
-// Package ingesttoken keeps the tokens of the HTTP input on all nodes (docs/internals/senders.md).
+// Package ingesttoken keeps the tokens of the HTTP input on all nodes (docs/internals/ingest-tokens.md).
 //
 // A token is added once and removed once, and a removed token stays on record. So any two copies of
 // the table can be merged, and no restore or change of master undoes a removal that one copy knows.

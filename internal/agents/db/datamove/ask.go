@@ -11,7 +11,7 @@ import (
 )
 
 // This file asks agents for the parts that no node had, and decides when those are complete
-// (docs/internals/stays.md#asking-the-agent).
+// (docs/internals/data-move.md#asking-the-agent).
 
 const (
 	askPause     = 500 * time.Millisecond

@@ -1,5 +1,5 @@
 // Package datamove keeps an agent's data right when the agent moves between nodes
-// (docs/internals/stays.md).
+// (docs/internals/data-move.md).
 //
 // An agent numbers its messages, whichever node they go to. A gap at the start of a connection
 // shows that this node may have missed reports, so all parts of the agent's data are stale. The

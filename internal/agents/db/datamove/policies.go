@@ -12,7 +12,7 @@ import (
 )
 
 // This file recovers policy results, and tells the decoder which results deserve an alert
-// (docs/internals/stays.md#alerts). Its exported methods implement module.Policies.
+// (docs/internals/data-move.md#alerts). Its exported methods implement module.Policies.
 
 const (
 	// dumpDelay lets the changes that the agent has buffered arrive before the dump is asked for.

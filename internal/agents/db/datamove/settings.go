@@ -9,7 +9,7 @@ import (
 	"testudo/internal/agents/db/agenttable"
 )
 
-// This file asks agents which parts they don't collect (docs/internals/stays.md#disabled-modules).
+// This file asks agents which parts they don't collect (docs/internals/data-move.md#disabled-modules).
 
 const (
 	parallelSurveys = 32
