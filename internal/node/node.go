@@ -313,7 +313,7 @@ func (n *instance) buildOperations(ctx context.Context) error {
 	n.http = newHTTPAPI(ctx, b, n.audit, n.tokens, roles, n.analysis, n.functions, n.input.input)
 	n.add(n.http)
 	n.add(newMetrics(ctx, b, n.files, n.election, n.functions, roles, n.takesAgents))
-	keeper, err := newUpkeep(ctx, b, n.provided, n.sockets)
+	keeper, err := newSelfRepair(ctx, b, n.provided, n.sockets)
 	n.add(keeper)
 	if err != nil {
 		return err

@@ -89,7 +89,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.onClose(s.indexed.Close)
 
 	b.backgroundPacer.Analysis = pacer.Analysis
-	b.backgroundPacer.IsUpkeep = true
+	b.backgroundPacer.MustKeepUp = true
 	b.alertIndex = &alertindex.Indexer{
 		Home:    b.cfg.Home,
 		Pacer:   &b.backgroundPacer,

@@ -11,9 +11,9 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// newUpkeep writes the pid files and builds two tasks. One restores deleted pid files,
+// newSelfRepair writes the pid files and builds two tasks. One restores deleted pid files,
 // sockets and directories. The other detects Wazuh daemons that start or stop.
-func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, sockets func() []selfrepair.Socket) (*service, error) {
+func newSelfRepair(ctx context.Context, b *base, provided func() []config.Service, sockets func() []selfrepair.Socket) (*service, error) {
 	s, daemons := &service{stage: stagePIDFiles}, b.plan.PIDFiles(provided())
 	keeper := selfrepair.New(selfrepair.Config{
 		Home:      b.home,
@@ -25,7 +25,7 @@ func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, s
 		Health:    b.health,
 		Notifier:  b.notifier,
 	})
-	s.run("upkeep", keeper.Run)
+	s.run("self-repair", keeper.Run)
 	s.onClose(func() error { return home.RemovePIDs(b.cfg.Home, os.Getpid(), daemons...) })
 	if err := home.WritePIDs(b.home, os.Getpid(), daemons...); err != nil {
 		return s, err
@@ -44,7 +44,7 @@ func newUpkeep(ctx context.Context, b *base, provided func() []config.Service, s
 	return s, watch.Look(ctx)
 }
 
-// keep registers sockets with the upkeep, which restores them if they are deleted or taken
+// keep registers sockets with the self-repair, which restores them if they are deleted or taken
 // over. If another process takes one over, the node may instead leave the whole service to
 // that process.
 func (s *service) keep(of config.Service, sockets ...unixsock.Named) {

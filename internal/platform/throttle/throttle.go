@@ -29,8 +29,8 @@ const (
 // Pacer limits work such as searches and scans to the processor time that the analysis can spare. It is
 // safe for concurrent use.
 type Pacer struct {
-	Analysis func() time.Duration // returns the total time that its workers have worked; may be nil
-	IsUpkeep bool                 // the work must keep up with the alerts, as their compression does
+	Analysis   func() time.Duration // returns the total time that its workers have worked; may be nil
+	MustKeepUp bool                 // the work must keep up with the alerts, as their compression does
 
 	mu        sync.Mutex
 	watched   time.Time     // the start of the current window
@@ -92,7 +92,7 @@ func (p *Pacer) shareLocked(now time.Time, processors float64) float64 {
 		p.watched = now
 		p.worked = worked
 	}
-	if p.IsUpkeep {
+	if p.MustKeepUp {
 		return max(1-sparedByUpkeep*p.load, leastUpkeepShare)
 	}
 	return max(1-spared*p.load, leastShare)
