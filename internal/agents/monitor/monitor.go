@@ -27,9 +27,9 @@ import (
 
 // Store queries the agent database. agentdb.Store implements it.
 type Store interface {
-	DueAlerts(timeout, delay time.Duration, limit int) []agentdb.Silence
+	DueAlerts(timeout, delay time.Duration, limit int) []agentdb.Disconnection
 	IsAlertOwed(id agent.ID) bool
-	MarkAlerted(ctx context.Context, silences []agentdb.Silence) error
+	MarkAlerted(ctx context.Context, disconnections []agentdb.Disconnection) error
 	DisconnectedBefore(ctx context.Context, before int64, limit int) ([]agent.ID, error)
 	Query(ctx context.Context, statement string, args []any, each func(*sqlitedb.Stmt) error) error
 }
@@ -81,7 +81,7 @@ type Monitor struct {
 	timedOut []agent.ID // agents that Run has yet to add to waiting
 
 	waiting    map[agent.ID]listener.Peer // the names of agents whose events aren't due yet
-	sent       []agentdb.Silence          // their events are sent, but the database doesn't say so yet
+	sent       []agentdb.Disconnection    // their events are sent, but the database doesn't say so yet
 	store      *ledger.Store              // of the current term; nil unless the node is an elected master
 	informedAt time.Time                  // the end of Config.Grace
 

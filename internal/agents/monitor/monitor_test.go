@@ -178,7 +178,7 @@ func TestMonitor_ElectedMastersAlertOnce(t *testing.T) {
 // fullStore can't record alerts.
 type fullStore struct{ Store }
 
-func (fullStore) MarkAlerted(context.Context, []agentdb.Silence) error {
+func (fullStore) MarkAlerted(context.Context, []agentdb.Disconnection) error {
 	return errors.New("disk full")
 }
 

@@ -15,7 +15,7 @@ import (
 // alertBatch is how many events are sent before they are recorded. A crash in between repeats them.
 const alertBatch = 256
 
-// report sends the events that are due (docs/internals/agent-sync.md#one-alert-for-each-silence).
+// report sends the events that are due (docs/internals/agent-sync.md#one-alert-for-each-disconnection).
 func (m *Monitor) report(ctx context.Context, now time.Time) error {
 	store, isMaster := m.c.Term()
 	if !isMaster || store != m.store {
@@ -45,24 +45,24 @@ func (m *Monitor) report(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// send sends the events about silences, and adds these to m.sent.
-func (m *Monitor) send(ctx context.Context, due []agentdb.Silence) error {
+// send sends the events about disconnections, and adds these to m.sent.
+func (m *Monitor) send(ctx context.Context, due []agentdb.Disconnection) error {
 	if m.store != nil { // a deposed master hears nothing, so all agents seem silent to it
 		if err := m.store.Confirm(ctx); err != nil {
 			return err
 		}
 	}
-	for _, silence := range due {
-		p, status, err := m.lookUp(ctx, silence.ID)
-		if err == nil && m.c.Report && status == agent.Disconnected && !m.isInLedger(silence) {
+	for _, disconnection := range due {
+		p, status, err := m.lookUp(ctx, disconnection.ID)
+		if err == nil && m.c.Report && status == agent.Disconnected && !m.isInLedger(disconnection) {
 			text := "Agent disconnected: '" + p.Name + "-" + p.ShownAddress() + "'."
 			err = m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+text))
 		}
 		if err != nil {
 			return err
 		}
-		m.sent = append(m.sent, silence)
-		delete(m.waiting, silence.ID)
+		m.sent = append(m.sent, disconnection)
+		delete(m.waiting, disconnection.ID)
 	}
 	return nil
 }
@@ -78,8 +78,8 @@ func (m *Monitor) recordSent(ctx context.Context) error {
 	}
 
 	changes := ledger.Records{}
-	for _, silence := range m.sent {
-		changes[slotOf(silence.ID)] = fmt.Appendf(nil, slotFormat, int(silence.ID), time.Now().Unix())
+	for _, disconnection := range m.sent {
+		changes[slotOf(disconnection.ID)] = fmt.Appendf(nil, slotFormat, int(disconnection.ID), time.Now().Unix())
 	}
 	m.sent = nil
 	if m.store == nil {
@@ -105,17 +105,17 @@ const (
 
 func slotOf(id agent.ID) string { return strconv.Itoa(int(id % ledgerSlots)) }
 
-// isInLedger reports whether an earlier master has sent the event about a silence.
-func (m *Monitor) isInLedger(silence agentdb.Silence) bool {
+// isInLedger reports whether an earlier master has sent the event about a disconnection.
+func (m *Monitor) isInLedger(disconnection agentdb.Disconnection) bool {
 	if m.store == nil {
 		return false
 	}
 	var id, sentAt int64
-	_, err := fmt.Sscanf(string(m.store.Get(slotOf(silence.ID))), slotFormat, &id, &sentAt)
-	if err != nil || id != int64(silence.ID) {
+	_, err := fmt.Sscanf(string(m.store.Get(slotOf(disconnection.ID))), slotFormat, &id, &sentAt)
+	if err != nil || id != int64(disconnection.ID) {
 		return false
 	}
-	return silence.Keepalive < sentAt && sentAt <= time.Now().Unix()
+	return disconnection.Keepalive < sentAt && sentAt <= time.Now().Unix()
 }
 
 // maxWaiting limits the agents whose names are kept until their events are due.

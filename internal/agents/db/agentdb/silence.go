@@ -109,26 +109,26 @@ func (r *record) noteReport(before agentreport.Connection) {
 	}
 }
 
-// Silence identifies one silence of an agent.
-type Silence struct {
+// Disconnection identifies one period in which an agent is disconnected.
+type Disconnection struct {
 	ID        agent.ID
-	Keepalive int64 // the last one before it
+	Keepalive int64 // the last keep-alive before it
 }
 
 // IsAlertOwed reports whether an agent is silent, and hasn't raised its alert yet.
 func (s *Store) IsAlertOwed(id agent.ID) bool { return s.roster.alertOf(id) == agentreport.AlertOwed }
 
-// DueAlerts returns at most limit silences that haven't raised their alert, although they have
+// DueAlerts returns at most limit disconnections that haven't raised their alert, although they have
 // lasted for timeout and then for delay. The timeout begins again when the store is opened, so
 // that agents can return; the delay doesn't.
-func (s *Store) DueAlerts(timeout, delay time.Duration, limit int) (due []Silence) {
+func (s *Store) DueAlerts(timeout, delay time.Duration, limit int) (due []Disconnection) {
 	now := monotime.Seconds()
 	latest := time.Now().Add(-delay).Unix()
 	for r := range s.roster.having(traitAlertOwed, agent.Manager) {
 		timedOutAt := max(r.disconnectedAt, r.keepalive+int64(timeout/time.Second))
 		unheard := r.unheardFor(now)
 		if unheard > timeout+delay || unheard > timeout && timedOutAt <= latest {
-			due = append(due, Silence{r.id, r.keepalive})
+			due = append(due, Disconnection{r.id, r.keepalive})
 		}
 		if len(due) == limit {
 			break
@@ -137,11 +137,11 @@ func (s *Store) DueAlerts(timeout, delay time.Duration, limit int) (due []Silenc
 	return due
 }
 
-// MarkAlerted records that the silences have raised their alerts. It skips silences that have ended.
-func (s *Store) MarkAlerted(ctx context.Context, silences []Silence) error {
+// MarkAlerted records that the disconnections have raised their alerts. It skips those that have ended.
+func (s *Store) MarkAlerted(ctx context.Context, disconnections []Disconnection) error {
 	return s.write(ctx, false, func(t *tx) error {
-		for _, silence := range silences {
-			if r := t.edit(silence.ID); r != nil && r.keepalive == silence.Keepalive {
+		for _, d := range disconnections {
+			if r := t.edit(d.ID); r != nil && r.keepalive == d.Keepalive {
 				r.alert = agentreport.AlertSent
 			}
 		}
