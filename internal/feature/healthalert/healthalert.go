@@ -52,11 +52,11 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 	if !lifecycle.WaitTick(ctx, health.RoundInterval) { // leave the disk to a master that has just taken over
 		return nil
 	}
-	b := newBook()
+	b := newTracker()
 	commit := func(changes ledger.Records) error { return w.store.Commit(ctx, changes) }
 	isLoaded := false
 	for {
-		if !isLoaded { // while the table is unreadable, the book works from memory
+		if !isLoaded { // while the table is unreadable, the tracker works from memory
 			stored, err := w.store.Load(ctx)
 			isLoaded = err == nil
 			b.add(stored)
@@ -71,7 +71,7 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 }
 
 // announce submits the events of one round. After an error, the next round submits the rest.
-func (w *watcher) announce(ctx context.Context, b *book, v view) error {
+func (w *watcher) announce(ctx context.Context, b *tracker, v view) error {
 	if ctx.Err() != nil { // the view may be cut short
 		return ctx.Err()
 	}

@@ -258,7 +258,7 @@ func FuzzOpenBook(f *testing.F) {
 	f.Add([]byte(`{"name":"node-down","nodes":["w"],"severity":"note","since":"2026-01-01T00:00:00Z","repeats":2}`))
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		const key = "w node-down"
-		b := newBook()
+		b := newTracker()
 		if Table.Check(key, stored) == nil {
 			b.add(ledger.Records{key: stored})
 		}

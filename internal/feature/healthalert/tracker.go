@@ -27,8 +27,8 @@ const (
 
 var errTooMany = errors.New("there are too many problems to raise an alert for each")
 
-// book decides which alerts are due. It does no I/O and reads no clock.
-type book struct {
+// tracker decides which alerts are due. It does no I/O and reads no clock.
+type tracker struct {
 	records map[string]*record // the announced problems, by keyOf
 	changed map[string]bool    // the keys of records that aren't saved yet
 	// ages holds how long each problem has lasted. The age falls slowly while the problem is away, so
@@ -39,35 +39,35 @@ type book struct {
 	lastTime time.Time
 }
 
-func newBook() *book {
-	return &book{records: map[string]*record{}, changed: map[string]bool{}, ages: map[string]time.Duration{}}
+func newTracker() *tracker {
+	return &tracker{records: map[string]*record{}, changed: map[string]bool{}, ages: map[string]time.Duration{}}
 }
 
-// add takes over the stored records of the problems that the book doesn't know.
-func (b *book) add(stored ledger.Records) {
+// add takes over the stored records of the problems that the tracker doesn't know.
+func (t *tracker) add(stored ledger.Records) {
 	for key, r := range ledger.DecodeJSON[record](stored) {
-		if b.records[key] == nil && !b.changed[key] {
-			b.records[key] = &r
+		if t.records[key] == nil && !t.changed[key] {
+			t.records[key] = &r
 		}
 	}
 }
 
 // save passes the changed records to commit; nil stands for a deleted one.
-func (b *book) save(commit func(ledger.Records) error) error {
-	if len(b.changed) == 0 {
+func (t *tracker) save(commit func(ledger.Records) error) error {
+	if len(t.changed) == 0 {
 		return nil
 	}
 	changes := ledger.Records{}
-	for key := range b.changed {
+	for key := range t.changed {
 		changes[key] = nil
-		if r := b.records[key]; r != nil {
+		if r := t.records[key]; r != nil {
 			changes[key], _ = json.Marshal(r) // can't fail
 		}
 	}
 	if err := commit(changes); err != nil {
 		return err
 	}
-	clear(b.changed)
+	clear(t.changed)
 	return nil
 }
 
@@ -80,95 +80,95 @@ func keyOf(p health.Problem) string {
 }
 
 // update submits the events that are due. A record changes only if its event was submitted.
-func (b *book) update(now time.Time, v view, submit func(event.Health) error) error {
+func (t *tracker) update(now time.Time, v view, submit func(event.Health) error) error {
 	exists := map[string]bool{}
 	for _, p := range v.Problems {
 		exists[keyOf(p)] = true
 	}
-	b.age(exists, min(now.Sub(b.lastTime), maxStep))
+	t.age(exists, min(now.Sub(t.lastTime), maxStep))
 	for _, p := range v.Hidden {
 		exists[keyOf(p)] = true
 	}
 
 	var failure error
 	for _, p := range v.Problems {
-		if err := b.begin(now, v, p, submit); err != nil {
+		if err := t.begin(now, v, p, submit); err != nil {
 			failure = err
 		}
 	}
-	for _, key := range sorted.Keys(b.records) {
-		if err := b.end(now, v, key, exists[key], submit); err != nil {
+	for _, key := range sorted.Keys(t.records) {
+		if err := t.end(now, v, key, exists[key], submit); err != nil {
 			failure = err
 		}
 	}
-	b.last = v
-	b.lastTime = now
+	t.last = v
+	t.lastTime = now
 	return failure
 }
 
-func (b *book) age(shown map[string]bool, step time.Duration) {
-	for key, age := range b.ages {
+func (t *tracker) age(shown map[string]bool, step time.Duration) {
+	for key, age := range t.ages {
 		switch {
 		case shown[key]:
-			b.ages[key] = age + step
+			t.ages[key] = age + step
 		case age <= 0:
-			delete(b.ages, key)
+			delete(t.ages, key)
 		default:
-			b.ages[key] = min(age, plannedAfter) - step/2
+			t.ages[key] = min(age, plannedAfter) - step/2
 		}
 	}
 	for key := range shown {
-		b.ages[key] = max(b.ages[key], 0)
+		t.ages[key] = max(t.ages[key], 0)
 	}
 }
 
 // begin announces a problem that has lasted, or that has become more severe than its alert said.
-func (b *book) begin(now time.Time, v view, p health.Problem, submit func(event.Health) error) error {
+func (t *tracker) begin(now time.Time, v view, p health.Problem, submit func(event.Health) error) error {
 	if p.Name == "sources-silent" { // sourcewatch announces each source
 		return nil
 	}
 	key := keyOf(p)
-	old := b.records[key]
-	severity, isDue := v.rate(p, b.ages[key])
+	old := t.records[key]
+	severity, isDue := v.rate(p, t.ages[key])
 	isAnnounced := old.isOpen() && old.Severity >= severity
 	if !isDue || isAnnounced {
 		return nil
 	}
-	if old == nil && !b.hasRoom(p) {
+	if old == nil && !t.hasRoom(p) {
 		return errTooMany
 	}
-	r := newRecord(p, severity, now.Add(-b.ages[key]), old)
+	r := newRecord(p, severity, now.Add(-t.ages[key]), old)
 	if err := submit(r.began(p)); err != nil {
 		return err
 	}
-	b.records[key] = r
-	b.changed[key] = true
+	t.records[key] = r
+	t.changed[key] = true
 	return nil
 }
 
-func (b *book) hasRoom(p health.Problem) bool {
+func (t *tracker) hasRoom(p health.Problem) bool {
 	ofNode := 0
-	for _, r := range b.records {
+	for _, r := range t.records {
 		if slices.Contains(r.Nodes, p.Node) {
 			ofNode++
 		}
 	}
-	return isLoss(p.Name) || len(b.records) < maxRecords && ofNode < maxNodeRecords
+	return isLoss(p.Name) || len(t.records) < maxRecords && ofNode < maxNodeRecords
 }
 
 // end announces that the problem of a record has stayed away, and later deletes the record.
-func (b *book) end(now time.Time, v view, key string, exists bool, submit func(event.Health) error) error {
-	r := b.records[key]
+func (t *tracker) end(now time.Time, v view, key string, exists bool, submit func(event.Health) error) error {
+	r := t.records[key]
 	isVisible := v.wouldShow(r, now)
 	isOrphan := !exists && !v.lists(r.Nodes) && !isVisible
-	r.isRemoved = isOrphan && (r.isRemoved || b.last.lists(r.Nodes))
+	r.isRemoved = isOrphan && (r.isRemoved || t.last.lists(r.Nodes))
 	switch {
 	case !r.isOpen():
 		if now.Sub(r.Ended).Abs() > flapMemory {
-			b.forget(key)
+			t.forget(key)
 		}
 	case isOrphan && !r.isRemoved && now.Sub(r.Since) > orphanTime:
-		b.forget(key)
+		t.forget(key)
 	case exists, !isVisible && !r.isRemoved: // the problem still exists, or its state is unknown
 		r.awaySince = time.Time{}
 	case r.awaySince.IsZero():
@@ -178,13 +178,13 @@ func (b *book) end(now time.Time, v view, key string, exists bool, submit func(e
 			return err
 		}
 		r.Ended = now
-		b.changed[key] = true
-		delete(b.ages, key)
+		t.changed[key] = true
+		delete(t.ages, key)
 	}
 	return nil
 }
 
-func (b *book) forget(key string) {
-	delete(b.records, key)
-	b.changed[key] = true
+func (t *tracker) forget(key string) {
+	delete(t.records, key)
+	t.changed[key] = true
 }
