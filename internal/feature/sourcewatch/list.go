@@ -29,7 +29,7 @@ type viewer struct {
 var localUser = viewer{sees: func(source.Source) bool { return true }, seesSamples: true}
 
 // items returns the sources by their keys, without states.
-func (c *census) items() map[string]source.Item {
+func (c *snapshot) items() map[string]source.Item {
 	items := make(map[string]source.Item, len(c.sources))
 	for id, s := range c.sources {
 		item := source.Item{ID: id, Source: s.Source, Counts: s.Counts, Node: s.latest}
@@ -41,7 +41,7 @@ func (c *census) items() map[string]source.Item {
 }
 
 // list returns the page of items that q selects. It adds the nodes' gaps to the given ones.
-func (c *census) list(ctx context.Context, items map[string]source.Item, q Query, v viewer, gaps []source.Gap) source.List {
+func (c *snapshot) list(ctx context.Context, items map[string]source.Item, q Query, v viewer, gaps []source.Gap) source.List {
 	page := []source.Item{}
 	for _, item := range items {
 		if v.sees(item.Source) && matches(item, strings.ToLower(q.Search)) {
@@ -99,7 +99,7 @@ func compareItems(a, b source.Item) int {
 }
 
 // addShapes adds the shapes that one node has for the first items.
-func (c *census) addShapes(ctx context.Context, node string, items []source.Item, v viewer) error {
+func (c *snapshot) addShapes(ctx context.Context, node string, items []source.Item, v viewer) error {
 	wanted := map[string]*source.Item{}
 	for i, item := range items[:min(len(items), maxWithShapes)] {
 		if item.Understood < item.Recent && slices.Contains(c.sources[item.ID].nodes, node) {

@@ -72,8 +72,8 @@ type Master struct {
 	asking   sync.Mutex // one user's question at a time, because each holds the tables of all nodes
 
 	mu       sync.Mutex
-	book     *book // nil until the first lock
-	isLoaded bool  // the book has the stored records
+	tracker  *tracker // nil until the first lock
+	isLoaded bool     // the tracker has the stored records
 }
 
 // Offer implements member.Exchange.
@@ -82,29 +82,31 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// census asks all nodes for their tables.
-func (m *Master) census(ctx context.Context) *census { return takeCensus(ctx, m.Cluster, m.answer) }
+// snapshot asks all nodes for their tables.
+func (m *Master) snapshot(ctx context.Context) *snapshot {
+	return takeSnapshot(ctx, m.Cluster, m.answer)
+}
 
-// lock locks m.mu, and adds a census to the book. The first call opens the book, so that a takeover
-// doesn't wait for that. While the table is unreadable, the book works from memory.
-func (m *Master) lock(ctx context.Context, c *census) {
+// lock locks m.mu, and adds a snapshot to the tracker. The first call opens the tracker, so that a takeover
+// doesn't wait for that. While the table is unreadable, the tracker works from memory.
+func (m *Master) lock(ctx context.Context, c *snapshot) {
 	m.mu.Lock()
 	if !m.isLoaded {
 		stored, err := m.Tables.Store(Table).Load(context.WithoutCancel(ctx))
 		m.isLoaded = err == nil
-		if m.isLoaded || m.book == nil {
-			m.book = openBook(m.Settings, stored)
+		if m.isLoaded || m.tracker == nil {
+			m.tracker = openTracker(m.Settings, stored)
 		}
 	}
-	m.book.admit(c, time.Now())
+	m.tracker.admit(c, time.Now())
 }
 
-// unlock brings the conditions in line with the book, and unlocks m.mu.
+// unlock brings the conditions in line with the tracker, and unlocks m.mu.
 func (m *Master) unlock() {
 	defer m.mu.Unlock()
 	var titles []string
 	silences := 0
-	for _, r := range m.book.records {
+	for _, r := range m.tracker.records {
 		if r.IsSilent && r.orphaned == 0 {
 			silences++
 		}
@@ -139,7 +141,7 @@ func (m *Master) Run(ctx context.Context) error {
 	last := time.Now()
 	interval := firstRound
 	for lifecycle.WaitTick(ctx, min(interval, m.Settings.SilenceTime/2)) {
-		in := round{now: time.Now(), census: m.census(ctx)}
+		in := round{now: time.Now(), snapshot: m.snapshot(ctx)}
 		in.step = min(in.now.Sub(last), 2*interval) // this process may have been suspended
 		last = in.now
 		if ctx.Err() == nil {
@@ -155,10 +157,10 @@ func (m *Master) Run(ctx context.Context) error {
 
 // watch runs one round.
 func (m *Master) watch(ctx context.Context, in round) error {
-	m.lock(ctx, in.census)
+	m.lock(ctx, in.snapshot)
 	defer m.unlock()
 	var ids []agent.ID
-	for _, r := range m.book.records {
+	for _, r := range m.tracker.records {
 		if r.HasAgent() {
 			ids = append(ids, r.Agent())
 		}
@@ -166,8 +168,8 @@ func (m *Master) watch(ctx context.Context, in round) error {
 	var agentsErr error
 	in.agents, agentsErr = m.Agents.PresenceOf(ctx, ids)
 	in.submit = func(e event.Health) error { return m.submit(ctx, e) }
-	updateErr := m.book.update(in)
-	saveErr := m.save(ctx, m.book.unsaved()) // also after an error, because some alerts may have been raised
+	updateErr := m.tracker.update(in)
+	saveErr := m.save(ctx, m.tracker.unsaved()) // also after an error, because some alerts may have been raised
 	return errors.Join(agentsErr, updateErr, saveErr)
 }
 
@@ -178,7 +180,7 @@ func (m *Master) submit(ctx context.Context, e event.Health) error {
 }
 
 func (m *Master) save(ctx context.Context, changed map[string]*record) error {
-	return m.book.save(changed, func(values ledger.Records) error { return m.Tables.Store(Table).Commit(ctx, values) })
+	return m.tracker.save(changed, func(values ledger.Records) error { return m.Tables.Store(Table).Commit(ctx, values) })
 }
 
 // Handle answers Command. The answer to an Acceptance lists the sources that it has changed.
@@ -193,10 +195,10 @@ func (m *Master) Handle(ctx context.Context, r Request) (source.List, error) {
 func (m *Master) list(ctx context.Context, q Query, v viewer) source.List {
 	m.asking.Lock()
 	defer m.asking.Unlock()
-	c := m.census(ctx)
+	c := m.snapshot(ctx)
 	m.lock(ctx, c)
-	items := m.book.items(c)
-	full := slices.Collect(maps.Keys(m.book.full))
+	items := m.tracker.items(c)
+	full := slices.Collect(maps.Keys(m.tracker.full))
 	m.unlock()
 	var gaps []source.Gap
 	if senders := v.describe(full); senders != "" {
@@ -207,12 +209,12 @@ func (m *Master) list(ctx context.Context, q Query, v viewer) source.List {
 
 // accept changes the sources that a names, and returns them. It fails with errcode.UnknownSource.
 func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.Item, error) {
-	c := m.census(ctx)
+	c := m.snapshot(ctx)
 	m.lock(ctx, c)
 	defer m.unlock()
 	changed := map[string]*record{}
 	var ends []event.Health
-	for id, r := range m.book.records {
+	for id, r := range m.tracker.records {
 		if !a.names(id, r.Source) || !v.sees(r.Source) {
 			continue
 		}
@@ -239,7 +241,7 @@ func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.I
 	for _, e := range ends {
 		m.warn(ctx, m.submit(ctx, e))
 	}
-	items := m.book.items(c)
+	items := m.tracker.items(c)
 	maps.DeleteFunc(items, func(id string, _ source.Item) bool { return changed[id] == nil })
 	return slices.SortedFunc(maps.Values(items), compareItems), nil
 }

@@ -14,10 +14,10 @@ import (
 // askTime is how long a node may take to send all its rows, or all shapes.
 const askTime = 4 * time.Second
 
-// census holds the tables of all nodes at one moment.
-type census struct {
+// snapshot holds the tables of all nodes at one moment.
+type snapshot struct {
 	nodes   map[string]*nodeState
-	sources map[string]*sighting // by key
+	sources map[string]*sourceTotal // by key
 }
 
 type nodeState struct {
@@ -27,8 +27,8 @@ type nodeState struct {
 	full     []source.Sender
 }
 
-// sighting is the sum of a source's rows.
-type sighting struct {
+// sourceTotal is the sum of a source's rows.
+type sourceTotal struct {
 	source.Row
 	nodes  []string
 	latest string        // the node with the last event
@@ -41,15 +41,15 @@ type table struct {
 	ask asker
 }
 
-// takeCensus asks all nodes for their tables. own asks this node.
-func takeCensus(ctx context.Context, cluster *fanout.Cluster, own asker) *census {
+// takeSnapshot asks all nodes for their tables. own asks this node.
+func takeSnapshot(ctx context.Context, cluster *fanout.Cluster, own asker) *snapshot {
 	tables, gaps := fanout.Ask(ctx, cluster, fanout.Question[table]{
 		Feature: protocol.Feature,
 		Timeout: askTime,
 		Own:     func(ctx context.Context) (table, error) { return readTable(ctx, own) },
 		Worker:  func(ctx context.Context, s *session.Session) (table, error) { return readTable(ctx, askerOf(s)) },
 	})
-	c := &census{nodes: map[string]*nodeState{}, sources: map[string]*sighting{}}
+	c := &snapshot{nodes: map[string]*nodeState{}, sources: map[string]*sourceTotal{}}
 	for _, gap := range gaps {
 		c.nodes[gap.Node] = &nodeState{gap: &gap}
 	}
@@ -85,7 +85,7 @@ func readTable(ctx context.Context, ask asker) (table, error) {
 	return table{answer: all, ask: ask}, nil
 }
 
-func (c *census) add(node string, a answer) {
+func (c *snapshot) add(node string, a answer) {
 	for _, row := range a.Rows {
 		isForeign := row.LocalTo != "" && row.LocalTo != node
 		if isForeign || !row.IsValid() {
@@ -94,7 +94,7 @@ func (c *census) add(node string, a answer) {
 		id := row.Key()
 		s := c.sources[id]
 		if s == nil {
-			s = new(sighting)
+			s = new(sourceTotal)
 			c.sources[id] = s
 		}
 		if idle := a.Now.Sub(row.Last).Abs(); s.latest == "" || idle < s.idle {
@@ -106,8 +106,8 @@ func (c *census) add(node string, a answer) {
 	}
 }
 
-// wouldShow reports whether the census would show new lines of a source that arrive at a node.
-func (c *census) wouldShow(node, id string, s source.Source) bool {
+// wouldShow reports whether the snapshot would show new lines of a source that arrive at a node.
+func (c *snapshot) wouldShow(node, id string, s source.Source) bool {
 	n := c.nodes[node]
 	if n == nil || n.gap != nil || n.isBehind {
 		return false
@@ -118,7 +118,7 @@ func (c *census) wouldShow(node, id string, s source.Source) bool {
 }
 
 // blindNodes returns the nodes to which a device or an HTTP sender may have moved unnoticed.
-func (c *census) blindNodes(id string, s source.Source) []string {
+func (c *snapshot) blindNodes(id string, s source.Source) []string {
 	if s.HasAgent() || s.LocalTo != "" {
 		return nil
 	}

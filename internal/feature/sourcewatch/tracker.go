@@ -24,8 +24,8 @@ const (
 	successorLead = 5 * time.Minute
 )
 
-// book holds the records of the sources, and decides which alerts are due. It does no I/O and reads no clock.
-type book struct {
+// tracker holds the records of the sources, and decides which alerts are due. It does no I/O and reads no clock.
+type tracker struct {
 	set     config.SourceSettings
 	records map[string]*record // by key
 	saved   map[string]record  // the records as they are stored
@@ -33,9 +33,9 @@ type book struct {
 	full    map[source.Sender]bool // the senders whose quota was exhausted in the last round
 }
 
-// openBook returns a book with the stored records. It skips the damaged ones, and reports one of them.
-func openBook(set config.SourceSettings, stored ledger.Records) *book {
-	b := &book{
+// openTracker returns a tracker with the stored records. It skips the damaged ones, and reports one of them.
+func openTracker(set config.SourceSettings, stored ledger.Records) *tracker {
+	b := &tracker{
 		set:     set,
 		records: map[string]*record{},
 		saved:   map[string]record{},
@@ -49,31 +49,31 @@ func openBook(set config.SourceSettings, stored ledger.Records) *book {
 	return b
 }
 
-func (b *book) insert(id string, r *record) {
-	if full, ok := b.quota.Take(r.Sender()); ok {
-		b.records[id] = r
+func (t *tracker) insert(id string, r *record) {
+	if full, ok := t.quota.Take(r.Sender()); ok {
+		t.records[id] = r
 	} else {
-		b.full[full] = true
+		t.full[full] = true
 	}
 }
 
 // admit gives the new sources a record, and judges how well all sources are understood.
-func (b *book) admit(c *census, now time.Time) {
-	clear(b.full)
+func (t *tracker) admit(c *snapshot, now time.Time) {
+	clear(t.full)
 	for id, s := range c.sources {
 		isExempt := s.HasAgent() && s.IsContainer() // no verdict applies to an agent's containers
-		if b.records[id] == nil && !isExempt {
-			b.insert(id, &record{Source: s.Source, Node: s.latest, First: now, Last: s.Last})
+		if t.records[id] == nil && !isExempt {
+			t.insert(id, &record{Source: s.Source, Node: s.latest, First: now, Last: s.Last})
 		}
-		if r := b.records[id]; r != nil && s.idle < day {
+		if r := t.records[id]; r != nil && s.idle < day {
 			r.judge(s.Row)
 		}
 	}
 }
 
-// round is the input of book.update.
+// round is the input of tracker.update.
 type round struct {
-	*census
+	*snapshot
 	now    time.Time
 	step   time.Duration                  // since the previous round
 	agents map[agent.ID]agentapi.Presence // the existing agents that have records; nil if they are unknown
@@ -81,9 +81,9 @@ type round struct {
 }
 
 // update submits the events that are due. A record's silence begins or ends only if its event was submitted.
-func (b *book) update(in round) error {
+func (t *tracker) update(in round) error {
 	var overdue []string
-	for id, r := range b.records {
+	for id, r := range t.records {
 		r.orphaned += in.step
 		if !in.isRemoved(r) {
 			r.orphaned = 0
@@ -104,18 +104,18 @@ func (b *book) update(in round) error {
 			if r.IsContainer() {
 				r.Age = 0
 			}
-		case s == nil && (r.orphaned > orphanTime || r.isExpired(in.now, b.set)):
-			b.quota.Release(r.Sender())
-			delete(b.records, id)
+		case s == nil && (r.orphaned > orphanTime || r.isExpired(in.now, t.set)):
+			t.quota.Release(r.Sender())
+			delete(t.records, id)
 		case in.wouldHear(id, r):
 			r.quiet += in.step
-			if b.isOverdue(in, id, r) {
+			if t.isOverdue(in, id, r) {
 				overdue = append(overdue, id)
 			}
 		}
 		r.IsUnknown = r.IsUnknown && in.now.Sub(r.Last) < day
 	}
-	return b.announce(in, overdue[:min(len(overdue), maxAlerts)])
+	return t.announce(in, overdue[:min(len(overdue), maxAlerts)])
 }
 
 // isRemoved reports whether the source's agent no longer exists.
@@ -136,26 +136,26 @@ func (in round) wouldHear(id string, r *record) bool {
 	return in.wouldShow(r.Node, id, r.Source)
 }
 
-func (b *book) isOverdue(in round, id string, r *record) bool {
-	limit := max(b.set.SilenceTime, silenceFactor*r.pause())
-	if r.IsSilent || !r.isSteady(b.set) || r.quiet < limit {
+func (t *tracker) isOverdue(in round, id string, r *record) bool {
+	limit := max(t.set.SilenceTime, silenceFactor*r.pause())
+	if r.IsSilent || !r.isSteady(t.set) || r.quiet < limit {
 		return false
 	}
 	return r.quiet >= doubtFactor*limit || len(in.blindNodes(id, r.Source)) == 0
 }
 
 // announce raises the alerts about overdue sources, unless other sources have replaced them.
-func (b *book) announce(in round, overdue []string) error {
+func (t *tracker) announce(in round, overdue []string) error {
 	if len(overdue) == 0 {
 		return nil
 	}
 	families := map[source.Source][]*record{}
-	for _, r := range b.records {
+	for _, r := range t.records {
 		family := r.family()
 		families[family] = append(families[family], r)
 	}
 	for _, id := range overdue {
-		r := b.records[id]
+		r := t.records[id]
 		if next := r.successor(families[r.family()]); next != nil {
 			r.handOver(next)
 			continue
@@ -170,24 +170,24 @@ func (b *book) announce(in round, overdue []string) error {
 }
 
 // unsaved returns the records that should be stored; nil stands for a deleted one.
-func (b *book) unsaved() map[string]*record {
+func (t *tracker) unsaved() map[string]*record {
 	changed := map[string]*record{}
-	for id := range b.saved {
-		if b.records[id] == nil {
+	for id := range t.saved {
+		if t.records[id] == nil {
 			changed[id] = nil
 		}
 	}
-	for id, r := range b.records {
-		saved := b.saved[id]
-		if r.IsSilent != saved.IsSilent || len(changed) < maxSaves && r.differs(&saved, b.set) {
+	for id, r := range t.records {
+		saved := t.saved[id]
+		if r.IsSilent != saved.IsSilent || len(changed) < maxSaves && r.differs(&saved, t.set) {
 			changed[id] = r
 		}
 	}
 	return changed
 }
 
-// save passes changed records to commit, and puts them into the book if that succeeds.
-func (b *book) save(changed map[string]*record, commit func(ledger.Records) error) error {
+// save passes changed records to commit, and puts them into the tracker if that succeeds.
+func (t *tracker) save(changed map[string]*record, commit func(ledger.Records) error) error {
 	if len(changed) == 0 {
 		return nil
 	}
@@ -202,28 +202,28 @@ func (b *book) save(changed map[string]*record, commit func(ledger.Records) erro
 		return err
 	}
 	for id, r := range changed {
-		delete(b.saved, id)
+		delete(t.saved, id)
 		if r != nil {
-			b.records[id] = r
-			b.saved[id] = *r
+			t.records[id] = r
+			t.saved[id] = *r
 		}
 	}
 	return nil
 }
 
-// items returns the sources of a census and the remembered ones, with their states.
-func (b *book) items(c *census) map[string]source.Item {
+// items returns the sources of a snapshot and the remembered ones, with their states.
+func (t *tracker) items(c *snapshot) map[string]source.Item {
 	items := c.items()
 	for id, item := range items {
 		item.State = source.Unwatched
 		items[id] = item
 	}
-	for id, r := range b.records {
+	for id, r := range t.records {
 		item, isCounted := items[id]
 		if !isCounted {
 			item = source.Item{ID: id, Source: r.Source, Node: r.Node, Counts: source.Counts{Last: r.Last}}
 		}
-		item.State = r.state(b.set)
+		item.State = r.state(t.set)
 		items[id] = item
 	}
 	return items

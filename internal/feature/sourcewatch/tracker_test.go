@@ -27,7 +27,7 @@ func file(name string) source.Source {
 // cluster plays rounds of the nodes a and b, and of agent 007.
 type cluster struct {
 	t       *testing.T
-	book    *book
+	tracker *tracker
 	now     time.Time
 	nodes   map[string]*nodeState
 	lasts   map[string]map[source.Source]time.Time
@@ -51,7 +51,7 @@ func (c *cluster) restart() {
 	for id, value := range c.stored {
 		check.Must(c.t, Table.Check(id, value))
 	}
-	c.book = openBook(config.SourceSettings{LearnTime: day, SilenceTime: 15 * time.Minute}, c.stored)
+	c.tracker = openTracker(config.SourceSettings{LearnTime: day, SilenceTime: 15 * time.Minute}, c.stored)
 	c.lasts = map[string]map[source.Source]time.Time{"a": {}, "b": {}}
 }
 
@@ -69,10 +69,10 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 			c.agent.KeepAlive = c.now
 		}
 		in := round{
-			census: &census{c.nodes, map[string]*sighting{}},
-			now:    c.now,
-			step:   step,
-			agents: map[agent.ID]agentapi.Presence{7: c.agent},
+			snapshot: &snapshot{c.nodes, map[string]*sourceTotal{}},
+			now:      c.now,
+			step:     step,
+			agents:   map[agent.ID]agentapi.Presence{7: c.agent},
 		}
 		for name, lasts := range c.lasts {
 			for s, last := range lasts {
@@ -85,9 +85,9 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 			c.alerts = append(c.alerts, string(e.State)+e.AgentID)
 			return nil
 		}
-		c.book.admit(in.census, c.now)
-		check.Must(c.t, c.book.update(in))
-		check.Must(c.t, c.book.save(c.book.unsaved(), func(values ledger.Records) error {
+		c.tracker.admit(in.snapshot, c.now)
+		check.Must(c.t, c.tracker.update(in))
+		check.Must(c.t, c.tracker.save(c.tracker.unsaved(), func(values ledger.Records) error {
 			maps.Copy(c.stored, values)
 			return nil
 		}))
@@ -102,7 +102,7 @@ func (c *cluster) expect(alerts string) {
 	c.alerts = nil
 }
 
-func TestBook_AnnouncesSilenceOnceAcrossRestarts(t *testing.T) {
+func TestTracker_AnnouncesSilenceOnceAcrossRestarts(t *testing.T) {
 	c := newCluster(t)
 	c.send(day, "a", gate)
 	c.restart()
@@ -122,7 +122,7 @@ func TestBook_AnnouncesSilenceOnceAcrossRestarts(t *testing.T) {
 	c.expect("ended") // a pause that recurs is usual
 }
 
-func TestBook_TellsSilenceFromOtherCauses(t *testing.T) {
+func TestTracker_TellsSilenceFromOtherCauses(t *testing.T) {
 	log, moved := file("/app.1.log"), gate
 	moved.Address = "192.0.2.8"
 	down := &fanout.Gap{Reason: fanout.Absent}
@@ -162,7 +162,7 @@ func TestBook_TellsSilenceFromOtherCauses(t *testing.T) {
 	}
 }
 
-func TestBook_LearnsNightsAndWeekends(t *testing.T) {
+func TestTracker_LearnsNightsAndWeekends(t *testing.T) {
 	for _, weekend := range []time.Duration{0, 2 * day} {
 		c := newCluster(t)
 		for range 7 {
@@ -201,7 +201,7 @@ func TestRecord_Judge(t *testing.T) {
 	}
 }
 
-func TestCensus_PagesAndNamesGaps(t *testing.T) {
+func TestSnapshot_PagesAndNamesGaps(t *testing.T) {
 	table := source.NewTable("a", 1)
 	for i := range 21 * 101 {
 		e := event.Event{
@@ -214,7 +214,7 @@ func TestCensus_PagesAndNamesGaps(t *testing.T) {
 		table.Shard(0).Count(&e, false)
 	}
 	cluster := &fanout.Cluster{Self: "a", Expected: func() []string { return []string{"b"} }}
-	c := takeCensus(t.Context(), cluster, Node{Table: func() (*source.Table, bool) { return table, false }}.answer)
+	c := takeSnapshot(t.Context(), cluster, Node{Table: func() (*source.Table, bool) { return table, false }}.answer)
 	limited := viewer{sees: func(s source.Source) bool { return s.AgentID == "007" }}
 	list := c.list(t.Context(), c.items(), Query{Offset: 99, Limit: 5}, limited, nil)
 	got := fmt.Sprint(len(c.sources), list.Total, len(list.Sources), list.Complete, list.Sources[0].Shapes, list.Gaps)
