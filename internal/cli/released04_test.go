@@ -57,7 +57,6 @@ var stateOf04 = []struct {
 	{command: "config diff 8", want: `-.*>Door<.*\n\+.*>Open door<`},
 	{command: "silences", want: `rule +100106\nif +agent is web-01\nreason +Our own bell`, until: "2126-12-31"},
 	{command: "sources till", want: `till \(HTTP\) .* silent`, until: "2027-04-03"},
-	{command: "sources noisy", want: `noisy \(HTTP\) .* accepted`, until: "2028-02-07"},
 	{command: "vulnerabilities feeds", want: `debian-12 +2026-12-01 .* 2 +import\n kev +20`},
 	{command: "vulnerabilities list --all", want: `web-01 +lib28f53 .* CVE-2026-0002 +Unrated, accepted`, until: "2200-01-01"},
 

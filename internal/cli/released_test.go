@@ -29,12 +29,12 @@ func fixedPorts(ts *testscript.TestScript, _ bool, _ []string) {
 }
 
 // bearer implements "bearer FILE URL STATUS [BODY]", which repeats a request with the token in FILE
-// until it gets the status. With a body, the request is a POST. It doesn't verify the server's
+// until it gets the status. It posts the file BODY, if given. It doesn't verify the server's
 // certificate, which may have expired.
 func bearer(ts *testscript.TestScript, _ bool, args []string) {
 	method, body := http.MethodGet, ""
 	if len(args) > 3 {
-		method, body = http.MethodPost, args[3]
+		method, body = http.MethodPost, ts.ReadFile(args[3])
 	}
 	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	defer client.CloseIdleConnections()
