@@ -124,7 +124,7 @@ func (w *world) want(want ...string) {
 	check.Must(w, w.save(w.Context()))
 	w.elect()
 	var got []string
-	for _, l := range w.snapshot().periods() {
+	for _, l := range w.current().periods() {
 		text := fmt.Sprintf("%s %s %.0f-%.0f", l.Node, l.Cause, max(l.From.Sub(w.start).Hours(), 0), l.Until.Sub(w.start).Hours())
 		if l.Accepted {
 			text += " accepted"
@@ -405,7 +405,7 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 		if losses := meet(); len(losses) != 2 || losses[0].Node != "late" || losses[1].Cause != alertapi.Restored {
 			w.Errorf("the losses are %+v", losses)
 		}
-		if note.isNewsTo(w.snapshot().outline("m").records()["m"]) {
+		if note.isNewsTo(w.current().snapshot("m").records()["m"]) {
 			w.Error("a promoted worker would report the restore's gap twice")
 		}
 	})

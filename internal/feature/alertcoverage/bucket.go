@@ -106,7 +106,7 @@ func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertap
 	if node == "" || slices.ContainsFunc(listed, isOpen) {
 		return nil
 	}
-	known := cmp.Or(m.snapshot()[node], &record{facts: facts{HasLeft: true}})
+	known := cmp.Or(m.current()[node], &record{facts: facts{HasLeft: true}})
 	tails, err := m.cfg.Bucket.CutOffs(ctx, node, !known.HasLeft, known.periods(node))
 	if err != nil {
 		return fmt.Errorf("look for the node's gaps in the bucket: %w", err)
@@ -171,7 +171,7 @@ func (m *Master) awaitUnsaved(ctx context.Context) records {
 		m.verdicts.mu.Lock()
 		checked := m.verdicts.checked.Next()
 		m.verdicts.mu.Unlock()
-		rest, isChecked := m.unsaved(m.snapshot())
+		rest, isChecked := m.unsaved(m.current())
 		if isChecked || !wakeup.Wait(ctx, checked) {
 			return rest
 		}
@@ -185,7 +185,7 @@ func (m *Master) Saved(ctx context.Context) *alertapi.Saved {
 	for node, r := range rest {
 		s.Started[node] = r.Started
 	}
-	for node, r := range m.snapshot() {
+	for node, r := range m.current() {
 		whole := r.clone()
 		for i := range whole.Losses {
 			whole.Losses[i].AcceptedFrom = 0
@@ -214,7 +214,7 @@ func (m *Master) checkLosses(ctx context.Context) (next time.Time) {
 	var checks errgroup.Group
 	checks.SetLimit(checksAtOnce)
 	current := map[lossIn]bool{}
-	for node, r := range m.snapshot() {
+	for node, r := range m.current() {
 		for _, l := range r.Losses {
 			if in, ok := m.inBucket(node, l); ok {
 				current[in] = true

@@ -108,7 +108,7 @@ func (m *Master) Forget(ctx context.Context, forget func() error) error {
 
 // GoneWith returns the periods of the alerts that a forgotten node has taken along.
 func (m *Master) GoneWith(node string) (periods []health.Period) {
-	rest, _ := m.unsaved(m.snapshot())
+	rest, _ := m.unsaved(m.current())
 	for _, l := range rest.periods() {
 		if l.Node == node && l.Cause == alertapi.Left && !l.Accepted {
 			periods = append(periods, health.Period{From: l.From, Until: l.Until})
@@ -142,7 +142,7 @@ func (m *Master) publish(all records) {
 // Remark returns a sentence about the open gaps of nodes that have left, or "". These are no
 // problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
-	rest, _ := m.unsaved(m.snapshot())
+	rest, _ := m.unsaved(m.current())
 	return m.describeOpen(rest, alertapi.Left)
 }
 

@@ -149,10 +149,10 @@ func (m *Master) Losses(ctx context.Context) []alertapi.Loss {
 		<-m.searches
 	default: // the other rounds keep the records fresh
 	}
-	return m.snapshot().periods()
+	return m.current().periods()
 }
 
-func (m *Master) snapshot() records {
+func (m *Master) current() records {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return maps.Clone(m.records)
@@ -161,7 +161,7 @@ func (m *Master) snapshot() records {
 func (m *Master) save(ctx context.Context) error {
 	m.saving.Lock()
 	defer m.saving.Unlock()
-	all := m.snapshot()
+	all := m.current()
 	m.publish(all)
 	if err := all.commit(ctx, m.store, m.saved); err != nil {
 		return fmt.Errorf("store the record of the nodes' alerts: %w", err)
@@ -194,7 +194,7 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 	defer cancel()
 	m.followRoster()
 
-	o := m.snapshot().outline(m.cfg.Shelf.node)
+	o := m.current().snapshot(m.cfg.Shelf.node)
 	o.Restored = m.cfg.Shelf.restoredAt
 	digest := o.digest()
 
@@ -205,7 +205,7 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 			return struct{}{}, m.check(ctx, o.Master, m.cfg.Shelf.answer)
 		},
 		Worker: func(ctx context.Context, s *session.Session) (struct{}, error) {
-			return struct{}{}, m.check(ctx, s.Name(), m.withOutline(askerOf(s), o, digest))
+			return struct{}{}, m.check(ctx, s.Name(), m.withSnapshot(askerOf(s), o, digest))
 		},
 	})
 	for _, gap := range gaps {
@@ -287,7 +287,7 @@ func (m *Master) limitFormer(expected map[string]bool) {
 
 // check updates the record of one node, and ends the losses whose files this node has.
 func (m *Master) check(ctx context.Context, node string, ask asker) error {
-	all := m.snapshot()
+	all := m.current()
 	known := all[node]
 	if known == nil { // it has just been forgotten
 		return nil

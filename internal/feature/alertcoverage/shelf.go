@@ -47,7 +47,7 @@ type question struct {
 	Known  string `json:"known,omitempty"`  // the digest of the older files that the master knows
 	Verify []file `json:"verify,omitempty"` // earlier states of files that the node has reported
 
-	Outline *outline `json:"outline,omitempty"` // if set, a worker only stores it
+	Snapshot *snapshot `json:"outline,omitempty"` // if set, a worker only stores it
 }
 
 // report answers a question. If that has files to verify, only Kept is set.
@@ -69,9 +69,9 @@ type report struct {
 	// records that is left.
 	Kept []int64 `json:"kept,omitempty"`
 
-	Outline  string   `json:"outline,omitempty"`  // the digest of the outline that a worker has stored
-	Replaced *outline `json:"replaced,omitempty"` // its previous outline, if that is from before the master's restore
-	Failure  string   `json:"failure,omitempty"`  // why a worker can't answer
+	Snapshot string    `json:"outline,omitempty"`  // the digest of the snapshot that a worker has stored
+	Replaced *snapshot `json:"replaced,omitempty"` // its previous snapshot, if that is from before the master's restore
+	Failure  string    `json:"failure,omitempty"`  // why a worker can't answer
 }
 
 const allKept = math.MaxInt64

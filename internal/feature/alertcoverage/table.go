@@ -18,7 +18,7 @@ var Table = &ledger.Declaration{
 	Name:         "holdings",
 	Holds:        "the record of which node holds, or has lost, which alerts",
 	Storage:      ledger.MasterTable,
-	OnWorkers:    true, // see outline
+	OnWorkers:    true, // see snapshot
 	OnRestore:    ledger.KeepPresent,
 	IfLost:       "Searches may not mention alerts that a node has lost in the meantime.",
 	IfUnreadable: ledger.SetAside,

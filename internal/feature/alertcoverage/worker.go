@@ -16,8 +16,8 @@ type Worker struct {
 	Home   confine.Dir
 	master atomic.Pointer[session.Session]
 
-	mu      sync.Mutex
-	outline string // the digest of the stored outline
+	mu       sync.Mutex
+	snapshot string // the digest of the stored snapshot
 }
 
 // Offer implements member.Exchange.

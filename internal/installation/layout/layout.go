@@ -81,7 +81,7 @@ const (
 	GeneratedCommands = "queue/alerts/testudo-ar.conf"        // the lines of ar.conf that the node wrote, and so may replace
 	UpgradesDir       = "queue/tasks/testudo-upgrades"        // agents' packages; exists only while there are jobs
 	SentReports       = "queue/db/testudo-reports.json"       // the last day that each recipient of each report has got
-	ClusterOutline    = "queue/db/testudo-outline.json"       // on a worker: the other nodes, and the gaps in their alerts
+	CoverageSnapshot  = "queue/db/testudo-outline.json"       // on a worker: the other nodes, and the gaps in their alerts
 	AgentNames        = "queue/db/testudo-names.json"         // the names that renamed agents have had
 	InboxRestore      = "queue/db/testudo-inbox-restore.json" // left by 0.4: the period whose changes of the inbox a restore has undone
 	LastRestore       = "queue/db/testudo-restore.json"       // when the home was restored on a new disk, and from which backup

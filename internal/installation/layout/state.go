@@ -67,7 +67,7 @@ var rows = []Row{
 	{SavedVersion, Archived, ToNode},
 	{Drain, LeftOut, ToNode},
 	{Readiness, LeftOut, ToNode}, // a restore must not undo a revocation
-	{ClusterOutline, Archived, ToNode},
+	{CoverageSnapshot, Archived, ToNode},
 	{InboxRestore, LeftOut, ToNode},
 	{LastRestore, LeftOut, ToNode},
 

@@ -14,9 +14,9 @@ import (
 	"testudo/internal/platform/statefile"
 )
 
-// outline is a worker's summary of the master's records, in case an operator makes it the fixed
+// snapshot is a worker's summary of the master's records, in case an operator makes it the fixed
 // master. It has no keys of files, so a worker can't use it to close a gap.
-type outline struct {
+type snapshot struct {
 	Version int               `json:"version"`
 	Master  string            `json:"master"`
 	Workers []string          `json:"workers,omitempty"`
@@ -25,10 +25,10 @@ type outline struct {
 	Restored int64 `json:"restored,omitempty"` // when the master was restored on a new disk
 }
 
-var outlineFile = statefile.File[outline]{Name: layout.ClusterOutline, Mode: 0o640, Version: 1}
+var snapshotFile = statefile.File[snapshot]{Name: layout.CoverageSnapshot, Mode: 0o640, Version: 1}
 
-func (all records) outline(master string) outline {
-	o := outline{Version: outlineFile.Version, Master: master, Losses: map[string][]loss{}}
+func (all records) snapshot(master string) snapshot {
+	o := snapshot{Version: snapshotFile.Version, Master: master, Losses: map[string][]loss{}}
 	for node, r := range all {
 		if node != master && !r.HasLeft {
 			o.Workers = append(o.Workers, node)
@@ -47,11 +47,11 @@ func (all records) outline(master string) outline {
 	return o
 }
 
-func (o outline) digest() string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, o))) }
+func (o snapshot) digest() string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, o))) }
 
 // records returns records without files. Nobody expects the former master, so the next round
 // takes its alerts for lost.
-func (o outline) records() records {
+func (o snapshot) records() records {
 	all := records{}
 	for node, losses := range o.Losses {
 		all[node] = &record{facts: facts{HasLeft: true}, Losses: losses}
@@ -62,9 +62,9 @@ func (o outline) records() records {
 	return all
 }
 
-// inherit takes over the outline that this node has got as a worker, unless it has the ledger.
+// inherit takes over the snapshot that this node has got as a worker, unless it has the ledger.
 func (m *Master) inherit(ctx context.Context) error {
-	o, err := statefile.Load(m.cfg.Home, outlineFile)
+	o, err := statefile.Load(m.cfg.Home, snapshotFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -78,16 +78,16 @@ func (m *Master) inherit(ctx context.Context) error {
 			return err
 		}
 	}
-	return m.cfg.Home.Remove(outlineFile.Name)
+	return m.cfg.Home.Remove(snapshotFile.Name)
 }
 
 // Inherited returns the workers of the previous master, if an operator has just made this node
 // the fixed master.
 func (m *Master) Inherited() []string { return m.inherited }
 
-// recall adds the unknown nodes of an outline from before this master's restore. Their alerts count
+// recall adds the unknown nodes of a snapshot from before this master's restore. Their alerts count
 // as lost until they join again.
-func (m *Master) recall(earlier outline) {
+func (m *Master) recall(earlier snapshot) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	limit := len(m.records) + maxFormer
@@ -103,14 +103,14 @@ func (m *Master) recall(earlier outline) {
 	}
 }
 
-// withOutline returns an asker that also sends o to a worker that lacks it.
-func (m *Master) withOutline(ask asker, o outline, digest string) asker {
+// withSnapshot returns an asker that also sends o to a worker that lacks it.
+func (m *Master) withSnapshot(ask asker, o snapshot, digest string) asker {
 	return func(ctx context.Context, q question) (report, error) {
 		r, err := ask(ctx, q)
-		if err != nil || r.Outline == digest {
+		if err != nil || r.Snapshot == digest {
 			return r, err
 		}
-		stored, _ := ask(ctx, question{Outline: &o}) // the next round tries again
+		stored, _ := ask(ctx, question{Snapshot: &o}) // the next round tries again
 		if stored.Replaced != nil && o.Restored != 0 {
 			m.recall(*stored.Replaced)
 		}
@@ -118,22 +118,22 @@ func (m *Master) withOutline(ask asker, o outline, digest string) asker {
 	}
 }
 
-// answer stores the master's outline, or reports on the node's files.
+// answer stores the master's snapshot, or reports on the node's files.
 func (w *Worker) answer(ctx context.Context, q question) (report, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if q.Outline == nil {
+	if q.Snapshot == nil {
 		r, err := w.Shelf.answer(ctx, q)
-		r.Outline = w.outline
+		r.Snapshot = w.snapshot
 		return r, err
 	}
 	var r report
-	if old, err := statefile.Load(w.Home, outlineFile); err == nil && old.Restored < q.Outline.Restored {
+	if old, err := statefile.Load(w.Home, snapshotFile); err == nil && old.Restored < q.Snapshot.Restored {
 		r.Replaced = &old
 	}
-	err := statefile.Save(w.Home, outlineFile, *q.Outline)
+	err := statefile.Save(w.Home, snapshotFile, *q.Snapshot)
 	if err == nil {
-		w.outline = q.Outline.digest()
+		w.snapshot = q.Snapshot.digest()
 	}
 	return r, err
 }
