@@ -130,7 +130,7 @@ type round struct {
 	axesFrom, axesTo time.Time // what the charts cover
 }
 
-func (c *Cluster) search(ctx context.Context, who User, q Query, marks inbox.Version) *Result {
+func (c *Cluster) search(ctx context.Context, who User, q Query, groupStates inbox.Version) *Result {
 	in := c.cfg.Indexer.indices(q.Archives)
 	key, _ := json.Marshal([]any{who.Permissions.JSON(), q}) // Search has encoded both
 	if in != nil {
@@ -138,7 +138,7 @@ func (c *Cluster) search(ctx context.Context, who User, q Query, marks inbox.Ver
 			return found
 		}
 	}
-	r := &round{request: &request{Query: q, Handover: in != nil, Inbox: marks}, cluster: c, who: who}
+	r := &round{request: &request{Query: q, Handover: in != nil, Inbox: groupStates}, cluster: c, who: who}
 	if !r.askFirst(ctx) {
 		return &Result{Now: r.Now}
 	}

@@ -26,7 +26,7 @@ func (s *Store) find(ctx context.Context, user string, p rbac.Permissions, r req
 		r.Since = start.Format(time.RFC3339) // the first file may have a few late alerts of the deleted day
 	}
 	if isCut && !isBefore(start, until) {
-		found = &reply{Done: true, Progress: 1, HasMarks: true}
+		found = &reply{Done: true, Progress: 1, HasStates: true}
 		if r.WantsHeld {
 			found.Held = s.heldWithoutSearch(listing, r.Archives)
 		}

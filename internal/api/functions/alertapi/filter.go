@@ -26,7 +26,7 @@ type filter struct {
 	visible func(agent.ID) bool            // nil if all agents are visible
 	members map[string]func(agent.ID) bool // of the groups that the query names
 
-	marks *inbox.Marks // nil unless the search selects a state
+	groupStates *inbox.GroupStates // nil unless the search selects a state
 
 	isFormer    func(id agent.ID, name string) bool
 	clearance   clearance

@@ -133,7 +133,7 @@ func (c *groupCounter) add(s *scanner, a axis) {
 		g.first = min(g.first, ms)
 		g.bars[a.index(ms)]++
 		perKind[kind]++
-		if s.marks != nil {
+		if s.groupStates != nil {
 			c.see(&g.seen, s.inboxAlert(row, ms, level), s.states.isClosed[row])
 		}
 	}

@@ -36,8 +36,8 @@ func inboxRequest(function string) *dapi.Request {
 	return &dapi.Request{Function: dapi.Callable(inbox.Module, function), Type: dapi.LocalMaster}
 }
 
-// needsMarks reports whether only alerts that somebody has touched can match.
-func (q *Query) needsMarks() bool { return q.State == inbox.Taken || q.State == inbox.Closed }
+// needsGroupStates reports whether only alerts that somebody has touched can match.
+func (q *Query) needsGroupStates() bool { return q.State == inbox.Taken || q.State == inbox.Closed }
 
 const listsClosed = " So closed alerts are listed too."
 
@@ -49,7 +49,7 @@ func (c *Cluster) searchInbox(ctx context.Context, who User, q Query, view inbox
 	switch {
 	case q.State == "":
 		return c.search(ctx, who, q, inbox.Version{})
-	case view.Failure != "" && q.needsMarks():
+	case view.Failure != "" && q.needsGroupStates():
 		parts := []part{{node: Node{Name: c.cfg.Node}, err: sentence(view.Failure)}}
 		found, _ := merge(&request{Query: q}, parts, sentence(view.Failure))
 		return found
@@ -86,11 +86,11 @@ func (c *Cluster) addStandings(ctx context.Context, who User, q *Query, groups [
 	sights := make([]inbox.Sight, len(groups))
 	for i := range groups {
 		g := &groups[i]
-		cover := inbox.Cover{Spans: g.Seen.Spans, Lowest: g.Seen.Lowest, Highest: g.Level, Query: query}
-		cover.Groups = slices.DeleteFunc(slices.Clone(named), func(name string) bool { return !slices.Contains(g.Latest.Groups, name) })
+		selection := inbox.Selection{Spans: g.Seen.Spans, Lowest: g.Seen.Lowest, Highest: g.Level, Query: query}
+		selection.Groups = slices.DeleteFunc(slices.Clone(named), func(name string) bool { return !slices.Contains(g.Latest.Groups, name) })
 		sights[i] = inbox.Sight{
 			Key:         inbox.Key(g.key()),
-			Cover:       cover,
+			Selection:   selection,
 			Description: g.Title(),
 			AgentName:   g.Latest.AgentName,
 			Open:        g.Count - g.Seen.Closed,
@@ -110,7 +110,7 @@ func (c *Cluster) addStandings(ctx context.Context, who User, q *Query, groups [
 }
 
 // withinGroups returns the text of a valid query, and the groups of agents that it names. It returns
-// nothing if a cover's spans and levels already say which alerts of a group match.
+// nothing if a selection's spans and levels already say which alerts of a group match.
 func (q *Query) withinGroups() (text string, named []string) {
 	query, _ := alertquery.Parse(q.Text)
 	query.Conditions(func(e *alertquery.Expr) {
@@ -127,16 +127,16 @@ func (q *Query) withinGroups() (text string, named []string) {
 	return text, named
 }
 
-const noMarks = " can’t get the inbox from the master."
+const noStates = " can’t get the inbox from the master."
 
-// checkMarks refuses the reply of a node that has ignored the request's state, unless its alerts can
+// checkStates refuses the reply of a node that has ignored the request's state, unless its alerts can
 // count as open.
-func (r *request) checkMarks(found reply) (reply, error) {
+func (r *request) checkStates(found reply) (reply, error) {
 	switch {
-	case found.HasMarks || !r.needsMarks():
+	case found.HasStates || !r.needsGroupStates():
 		return found, nil
 	case found.Done:
-		return reply{}, sentence("It" + noMarks)
+		return reply{}, sentence("It" + noStates)
 	}
 	return reply{Progress: found.Progress}, nil
 }

@@ -85,7 +85,7 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 		s.match = allOf(s.match, agents(s.visible))
 	}
 	if err == nil {
-		selected.marks = in.Store.marksFor(ctx, r)
+		selected.groupStates = in.Store.groupStatesFor(ctx, r)
 		err = s.selectState(selected, t)
 	}
 	if err = cmp.Or(err, listErr); err == nil {
@@ -174,7 +174,7 @@ func fromLevel(level int) object {
 func (s *indexerSearch) run(ctx context.Context) (r reply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top)), HasFormers: s.hasFormers, HasMarks: true}
+	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top)), HasFormers: s.hasFormers, HasStates: true}
 	for _, step := range []func(context.Context, *reply) error{s.addRows, s.addCounts, s.addTops, s.countGroups, s.addGroups} {
 		if err := step(ctx, &r); err != nil {
 			return reply{}, err

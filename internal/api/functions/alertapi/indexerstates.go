@@ -46,7 +46,7 @@ type scriptSpan struct {
 	Verdict bool   `json:"verdict"`
 }
 
-// scriptGroups holds the spans of each group, the latest mark first.
+// scriptGroups holds the spans of each group, the latest change first.
 type scriptGroups map[string][]scriptSpan
 
 func scriptKey(key inbox.Key) string { return fmt.Sprintf("%d/%s/%s", key.Rule, key.Agent, key.Host) }
@@ -61,7 +61,7 @@ func (s *indexerSearch) selectState(f *filter, t translator) error {
 	if s.State == "" {
 		return nil
 	}
-	if f.marks == nil {
+	if f.groupStates == nil {
 		return sentence("The indexer can’t be searched, because this node can’t get the inbox from the master.")
 	}
 	s.closed = s.closedDocuments(f, t)
@@ -72,7 +72,7 @@ func (s *indexerSearch) selectState(f *filter, t translator) error {
 	case inbox.Closed:
 		inState = s.closed
 	case inbox.Taken:
-		inState = allOf(inState, s.inSpans(takenGroups(f.marks)))
+		inState = allOf(inState, s.inSpans(takenGroups(f.groupStates)))
 	default:
 	}
 	if s.Level > 0 { // see Result.AnyLevel
@@ -82,9 +82,9 @@ func (s *indexerSearch) selectState(f *filter, t translator) error {
 	return nil
 }
 
-func takenGroups(marks *inbox.Marks) scriptGroups {
+func takenGroups(groupStates *inbox.GroupStates) scriptGroups {
 	taken := scriptGroups{}
-	marks.Each(func(key inbox.Key, g *inbox.Group) {
+	groupStates.Each(func(key inbox.Key, g *inbox.Group) {
 		if g.IsTaken() {
 			taken[scriptKey(key)] = []scriptSpan{{Last: math.MaxInt64, Highest: math.MaxInt32, Verdict: true}}
 		}
@@ -94,7 +94,7 @@ func takenGroups(marks *inbox.Marks) scriptGroups {
 
 // closings holds the spans that were closed with one query, and those that were reopened since.
 type closings struct {
-	example *inbox.Cover
+	example *inbox.Selection
 	groups  scriptGroups
 }
 
@@ -103,7 +103,7 @@ func (s *indexerSearch) closedDocuments(f *filter, t translator) object {
 	var clauses []object
 	for _, key := range sorted.Keys(byQuery) { // those without a query come first
 		c := byQuery[key]
-		matching, ok := translateCover(t, c.example)
+		matching, ok := translateSelection(t, c.example)
 		if !ok || len(clauses) == maxIndexerQueries {
 			isCut = true
 			continue
@@ -124,7 +124,7 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 	byQuery = map[string]closings{}
 	first, last := f.period()
 	room := maxIndexerSpans
-	f.marks.Each(func(key inbox.Key, g *inbox.Group) {
+	f.groupStates.Each(func(key inbox.Key, g *inbox.Group) {
 		if f.visible != nil && !f.visible(key.Agent) {
 			return
 		}
@@ -141,7 +141,7 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 			}
 			query := fmt.Sprint(m.Query, "\x00", m.Groups)
 			if byQuery[query].example == nil {
-				byQuery[query] = closings{m.Cover, scriptGroups{}}
+				byQuery[query] = closings{m.Selection, scriptGroups{}}
 			}
 			groups := byQuery[query].groups
 			name := scriptKey(key)
@@ -152,7 +152,7 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 	return byQuery, room < 0
 }
 
-func scriptSpans(m inbox.Mark, first, last int64) (spans []scriptSpan) {
+func scriptSpans(m inbox.StateChange, first, last int64) (spans []scriptSpan) {
 	for _, s := range m.Spans {
 		if s.First <= last && first <= s.Last {
 			spans = append(spans, scriptSpan{
@@ -164,9 +164,9 @@ func scriptSpans(m inbox.Mark, first, last int64) (spans []scriptSpan) {
 	return spans
 }
 
-// translateCover returns the clause for a cover's query, and false if it could match further alerts.
-func translateCover(t translator, c *inbox.Cover) (object, bool) {
-	query := parseCoverQuery(c.Query)
+// translateSelection returns the clause for a selection's query, and false if it could match further alerts.
+func translateSelection(t translator, c *inbox.Selection) (object, bool) {
+	query := parseSelectionQuery(c.Query)
 	t.notes = new(problems) // they could quote another user's query
 	t.wordFields = nil
 	t.isSecondary = true

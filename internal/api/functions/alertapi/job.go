@@ -74,9 +74,9 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 
 func (j *job) run(ctx context.Context) {
 	defer close(j.done)
-	marks := j.store.marksFor(ctx, j.tally.request)
+	groupStates := j.store.groupStatesFor(ctx, j.tally.request)
 	j.mu.Lock()
-	j.scan.filter.marks = marks
+	j.scan.filter.groupStates = groupStates
 	j.mu.Unlock()
 	if j.bucket != nil {
 		j.bucket.run(ctx)
@@ -191,7 +191,7 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 		r.Groups.List[i].Latest.JSON = ""
 	}
 	j.mu.Lock()
-	r.HasMarks = j.scan.filter.marks != nil
+	r.HasStates = j.scan.filter.groupStates != nil
 	j.mu.Unlock()
 	r.Problems = j.scan.all()
 	r.Deleted = j.deleted.all()

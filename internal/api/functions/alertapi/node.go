@@ -19,7 +19,7 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	if !found.Withholds {
 		return reply{}, errOutdated
 	}
-	return r.checkMarks(found)
+	return r.checkStates(found)
 }
 
 // followOn asks one node for its new alerts.

@@ -143,6 +143,6 @@ type reply struct {
 	// not they match the query.
 	HasFormers bool `json:"has_formers,omitempty"`
 
-	HasMarks  bool `json:"has_marks,omitempty"` // the node has applied Query.State
+	HasStates bool `json:"has_marks,omitempty"` // the node has applied Query.State
 	Withholds bool `json:"withholds"`           // always true; see errOutdated
 }

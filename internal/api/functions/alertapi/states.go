@@ -17,20 +17,20 @@ const (
 	maxGroupSpans   = 32
 	maxCountedSpans = 500_000
 
-	maxCoverMatchers = 256 // of one scanner
+	maxSelectionMatchers = 256 // of one scanner
 )
 
-// UseInbox sets the source of the marks, which depends on the node's role.
+// UseInbox sets the source of the group states, which depends on the node's role.
 func (s *Store) UseInbox(source inbox.Source) { s.inbox.Store(&source) }
 
-// marksFor returns the marks for a request, or nil if it needs none or if the node can't get them.
-func (s *Store) marksFor(ctx context.Context, r *request) *inbox.Marks {
+// groupStatesFor returns the group states for a request, or nil if it needs none or if the node can't get them.
+func (s *Store) groupStatesFor(ctx context.Context, r *request) *inbox.GroupStates {
 	source := s.inbox.Load()
 	if r.State == "" || source == nil {
 		return nil
 	}
-	marks, _ := (*source).Marks(ctx, r.Inbox) // the answer says that the node has no marks
-	return marks
+	groupStates, _ := (*source).GroupStates(ctx, r.Inbox) // the answer says that the node lacks them
+	return groupStates
 }
 
 // rowStates holds a scanner's buffers for selectState.
@@ -47,7 +47,7 @@ func (s *scanner) selectState(want inbox.State) error {
 	start := s.position(0)
 	st.alert = inbox.Alert{Node: s.node, File: inbox.FileOf(start.Day, start.Number)}
 	keyOf := s.groupKeys()
-	st.groups = s.marks.Append(st.groups[:0], len(s.rows), func(i int) inbox.Key { return inbox.Key(keyOf(s.rows[i])) })
+	st.groups = s.groupStates.Append(st.groups[:0], len(s.rows), func(i int) inbox.Key { return inbox.Key(keyOf(s.rows[i])) })
 	st.isClosed = slices.Grow(st.isClosed[:0], s.block.Rows())[:s.block.Rows()]
 	clear(st.isClosed)
 	kept := s.rows[:0]
@@ -70,9 +70,9 @@ func (s *scanner) selectState(want inbox.State) error {
 func (s *scanner) isClosed(row int, g *inbox.Group) (isClosed bool, err error) {
 	_, level := s.block.Rule(s.block.Kind(row))
 	alert := s.inboxAlert(row, s.block.Time(row), level)
-	isClosed = g.IsClosed(alert, func(c *inbox.Cover) bool {
+	isClosed = g.IsClosed(alert, func(c *inbox.Selection) bool {
 		err = s.readText()
-		return err == nil && s.matchesCover(row, c)
+		return err == nil && s.matchesSelection(row, c)
 	})
 	return isClosed, err
 }
@@ -86,8 +86,8 @@ func (s *scanner) inboxAlert(row int, ms int64, level int) *inbox.Alert {
 	return a
 }
 
-// matchesCover reports whether a row matches the query with which it may have been closed. It needs readText.
-func (s *scanner) matchesCover(row int, c *inbox.Cover) bool {
+// matchesSelection reports whether a row matches the query with which it may have been closed. It needs readText.
+func (s *scanner) matchesSelection(row int, c *inbox.Selection) bool {
 	m := s.states.matcherOf(c.Query)
 	source := s.block.Source(row)
 	id := s.block.Agent(source)
@@ -109,7 +109,7 @@ func (s *scanner) matchesCover(row int, c *inbox.Cover) bool {
 	line := s.storedLine(row)
 	if c.IsLimited {
 		own, _ := onlyAgent(id, string(name)).reduce(line)
-		if len(own) != len(line) && hasNegation(parseCoverQuery(c.Query)) { // the user may have seen the word in a quote
+		if len(own) != len(line) && hasNegation(parseSelectionQuery(c.Query)) { // the user may have seen the word in a quote
 			return false
 		}
 		line = own
@@ -121,16 +121,16 @@ func (st *rowStates) matcherOf(text string) *alertquery.Matcher {
 	if m := st.matchers[text]; m != nil {
 		return m
 	}
-	if st.matchers == nil || len(st.matchers) == maxCoverMatchers {
+	if st.matchers == nil || len(st.matchers) == maxSelectionMatchers {
 		st.matchers = map[string]*alertquery.Matcher{}
 	}
-	st.matchers[text] = alertquery.NewMatcher(parseCoverQuery(text))
+	st.matchers[text] = alertquery.NewMatcher(parseSelectionQuery(text))
 	return st.matchers[text]
 }
 
-// parseCoverQuery parses a cover's query. Syntax of a later release matches nothing, so that the
+// parseSelectionQuery parses a selection's query. Syntax of a later release matches nothing, so that the
 // alerts stay open.
-func parseCoverQuery(text string) *alertquery.Expr {
+func parseSelectionQuery(text string) *alertquery.Expr {
 	query, err := alertquery.Parse(text)
 	if err != nil {
 		return &alertquery.Expr{Op: alertquery.Or}

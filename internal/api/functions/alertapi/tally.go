@@ -48,7 +48,7 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 			return false
 		})
 	}
-	if s.marks != nil {
+	if s.groupStates != nil {
 		if err := s.selectState(t.State); err != nil {
 			return math.MinInt64, err
 		}

@@ -86,7 +86,7 @@ func (s *Store) act(ctx context.Context, c *dapi.Call, r Request) (*Outcome, err
 		earlier := s.threadOf(&t.Sight)
 		obstacle := earlier.obstacle(done, t, r.KeepsOwner)
 		if obstacle == "" {
-			t.StaysTaken = r.Action == Close && earlier.isTakenBeyond(&t.Cover)
+			t.StaysTaken = r.Action == Close && earlier.isTakenBeyond(&t.Selection)
 			done.Groups = append(done.Groups, t.Sight)
 			out.Changed = append(out.Changed, entry{done, &t.Sight}.public())
 			continue

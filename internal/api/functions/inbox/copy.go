@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 )
 
-// This file has both ends of the exchange in which a worker fetches the master's marks.
+// This file has both ends of the exchange in which a worker fetches the master's GroupStates.
 
 var protocol = fanout.Protocol{Feature: feature, Command: "t_marks"}
 
@@ -56,19 +56,19 @@ func (s *Store) changesAfter(ctx context.Context, payload []byte) ([]byte, error
 	return json.Marshal(p)
 }
 
-// Copy is a worker's copy of the marks. It is only in memory, and catches up when a search needs that.
+// Copy is a worker's copy of the GroupStates. It is only in memory, and catches up when a search needs that.
 type Copy struct {
 	calls fanout.Worker
 	fetch func(ctx context.Context, payload []byte) ([]byte, error)
 
 	turn    chan struct{} // a mutex that guards the next fields
 	version Version
-	marks   *Marks
+	states  *GroupStates
 }
 
 // NewCopy returns an empty Copy.
 func NewCopy() *Copy {
-	c := &Copy{turn: make(chan struct{}, 1), marks: newMarks()}
+	c := &Copy{turn: make(chan struct{}, 1), states: newGroupStates()}
 	c.fetch = func(ctx context.Context, payload []byte) ([]byte, error) {
 		return c.calls.Relay(ctx, protocol, payload)
 	}
@@ -80,10 +80,10 @@ func (c *Copy) Offer(s *session.Session, _ *session.Mux) func(context.Context) {
 	return c.calls.Track(s)
 }
 
-// Marks implements Source.
-func (c *Copy) Marks(ctx context.Context, since Version) (*Marks, error) {
+// GroupStates implements Source.
+func (c *Copy) GroupStates(ctx context.Context, since Version) (*GroupStates, error) {
 	if since.Entries == 0 {
-		return newMarks(), nil
+		return newGroupStates(), nil
 	}
 	select {
 	case c.turn <- struct{}{}:
@@ -98,7 +98,7 @@ func (c *Copy) Marks(ctx context.Context, since Version) (*Marks, error) {
 			return nil, fmt.Errorf("fetch the inbox from the master: %w", err)
 		}
 	}
-	return c.marks, nil
+	return c.states, nil
 }
 
 func (c *Copy) fetchPage(ctx context.Context) (more bool, _ error) {
@@ -112,10 +112,10 @@ func (c *Copy) fetchPage(ctx context.Context) (more bool, _ error) {
 		return false, err
 	}
 	if p.Version.Epoch != c.version.Epoch {
-		c.marks = newMarks()
+		c.states = newGroupStates()
 	}
 	for _, next := range p.Changes {
-		c.marks.apply(next)
+		c.states.apply(next)
 	}
 	c.version = p.Version
 	return p.More, nil

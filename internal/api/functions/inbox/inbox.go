@@ -3,7 +3,7 @@
 //
 // The master's Store is a log of acts. A search gives each group of alerts a ticket, which says
 // exactly which alerts the user has seen, and an act names its groups by these tickets. Every node
-// has the Marks with which its searches tell closed alerts from open ones.
+// has the GroupStates with which its searches tell closed alerts from open ones.
 package inbox
 
 import (
@@ -67,12 +67,12 @@ type Key struct {
 // Sight is a snapshot of a group: the alerts that one search has shown to a user.
 type Sight struct {
 	Key
-	Cover
+	Selection
 	Description string `json:"description"`
 	AgentName   string `json:"agent_name"`
 	Open        int    `json:"open,omitempty"` // the number of alerts in this state
 	Closed      int    `json:"closed,omitempty"`
-	Uncovered   int    `json:"uncovered,omitempty"` // open alerts outside the cover, as on a node that can't get the inbox
+	Uncovered   int    `json:"uncovered,omitempty"` // open alerts outside the selection, as on a node that can't get the inbox
 
 	// StaysTaken is set in a closing that covers only the older of the alerts that the owner has taken.
 	StaysTaken bool `json:"stays_taken,omitempty"`

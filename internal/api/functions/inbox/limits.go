@@ -44,7 +44,7 @@ func (s *Store) checkQuota(next *act) error {
 }
 
 // makeRoom drops the oldest acts of a full store. It frees a twentieth, because the workers then
-// fetch all marks again. The caller holds s.writing.
+// fetch all states again. The caller holds s.writing.
 func (s *Store) makeRoom(ctx context.Context) error {
 	entries := len(s.log.entries)
 	size := s.log.size

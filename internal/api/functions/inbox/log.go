@@ -62,7 +62,7 @@ func (e entry) public() *Entry {
 func (e entry) change() change {
 	c := change{Key: e.Key, Action: e.Action, StaysTaken: e.StaysTaken}
 	if e.Action == Close || e.Action == Reopen {
-		c.Cover = &e.Cover
+		c.Selection = &e.Selection
 	}
 	return c
 }
@@ -99,17 +99,17 @@ func (t thread) owner() string {
 }
 
 // isTakenBeyond reports whether the owner has taken alerts that are later than c and than all closings.
-func (t thread) isTakenBeyond(c *Cover) bool {
+func (t thread) isTakenBeyond(c *Selection) bool {
 	taken, ok := t.take()
 	if !ok {
 		return false
 	}
 	_, newest := taken.Period()
-	reaches := func(c *Cover) bool {
+	reaches := func(c *Selection) bool {
 		_, last := c.Period()
 		return last >= newest
 	}
-	return !reaches(c) && !slices.ContainsFunc(t, func(e entry) bool { return e.Action == Close && reaches(&e.Cover) })
+	return !reaches(c) && !slices.ContainsFunc(t, func(e entry) bool { return e.Action == Close && reaches(&e.Selection) })
 }
 
 // log holds the acts of one epoch, with their indexes. Its slices only grow.
@@ -119,11 +119,11 @@ type log struct {
 	size    int // size of all acts
 	entries []entry
 	threads map[Key]thread
-	marks   *Marks
+	states  *GroupStates
 }
 
 func newLog(acts []*act) *log {
-	l := &log{epoch: rand.Text(), threads: map[Key]thread{}, marks: newMarks()}
+	l := &log{epoch: rand.Text(), threads: map[Key]thread{}, states: newGroupStates()}
 	for _, a := range acts {
 		l.add(a)
 	}
@@ -137,7 +137,7 @@ func (l *log) add(a *act) {
 		e := entry{a, &a.Groups[i]}
 		l.entries = append(l.entries, e)
 		l.threads[e.Key] = append(l.threads[e.Key], e)
-		l.marks.apply(e.change())
+		l.states.apply(e.change())
 	}
 }
 

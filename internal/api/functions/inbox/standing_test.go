@@ -14,7 +14,7 @@ func TestClose_OfOlderAlertsKeepsTheOwner(t *testing.T) {
 		d.do("b", Close, "done", step.ticket)
 		d = openDesk(t, d.dir)
 		owner := d.look(newer).TakenBy
-		isTaken := d.log.marks.get(newer.Key).IsTaken()
+		isTaken := d.log.states.get(newer.Key).IsTaken()
 		if owner != step.owner || isTaken != (owner != "") {
 			t.Errorf("the owner is %q, want %q; taken in searches: %t", owner, step.owner, isTaken)
 		}

@@ -137,14 +137,14 @@ func (s *Store) ready(ctx context.Context) error {
 	return nil
 }
 
-// Marks implements Source.
-func (s *Store) Marks(ctx context.Context, _ Version) (*Marks, error) {
+// GroupStates implements Source.
+func (s *Store) GroupStates(ctx context.Context, _ Version) (*GroupStates, error) {
 	if err := s.ready(ctx); err != nil {
 		return nil, err
 	}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.log.marks, nil
+	return s.log.states, nil
 }
 
 // commit stores records together with a head. The caller holds s.writing.

@@ -61,7 +61,7 @@ func (d *desk) with(permissions string) *dapi.Call {
 
 func sightOf(id agent.ID, days int) Sight {
 	ms := time.Now().AddDate(0, 0, -days).UnixMilli()
-	return Sight{Key: Key{Rule: 5712, Agent: id}, AgentName: "web", Open: 1, Cover: Cover{Spans: []Span{{First: ms, Last: ms}}}}
+	return Sight{Key: Key{Rule: 5712, Agent: id}, AgentName: "web", Open: 1, Selection: Selection{Spans: []Span{{First: ms, Last: ms}}}}
 }
 
 func (d *desk) look(s Sight) *Standing {
@@ -231,10 +231,10 @@ func TestCopy_FollowsPagesAndEpochs(t *testing.T) {
 		t.Helper()
 		pages = 0
 		now, _ := d.status(t.Context(), nil, struct{}{})
-		marks, err := c.Marks(t.Context(), now.Version)
+		states, err := c.GroupStates(t.Context(), now.Version)
 		check.Must(t, err)
-		if len(marks.agents) != groups || pages != fetched {
-			t.Errorf("%d groups from %d pages, want %d from %d", len(marks.agents), pages, groups, fetched)
+		if len(states.agents) != groups || pages != fetched {
+			t.Errorf("%d groups from %d pages, want %d from %d", len(states.agents), pages, groups, fetched)
 		}
 	}
 	for id := range agent.ID(3) {

@@ -15,17 +15,17 @@ type Version struct {
 	Entries int    `json:"entries"`
 }
 
-// Source supplies a node's Marks. Store and Copy implement it.
+// Source supplies a node's GroupStates. Store and Copy implement it.
 type Source interface {
-	// Marks returns marks that are at least as new as a version.
-	Marks(ctx context.Context, since Version) (*Marks, error)
+	// GroupStates returns states that are at least as new as a version.
+	GroupStates(ctx context.Context, since Version) (*GroupStates, error)
 }
 
 // change is the part of an entry that searches need. It has no names of users, and no notes.
 type change struct {
-	Key    Key    `json:"key"`
-	Action Action `json:"action"`
-	Cover  *Cover `json:"cover,omitempty"` // for Close and Reopen
+	Key       Key        `json:"key"`
+	Action    Action     `json:"action"`
+	Selection *Selection `json:"cover,omitempty"` // for Close and Reopen
 
 	StaysTaken bool `json:"stays_taken,omitempty"` // see Sight
 }
@@ -35,8 +35,8 @@ func (c change) setsOwner() bool {
 	return c.Action == Take || c.Action == Release || c.Action == Close && !c.StaysTaken
 }
 
-// Marks holds the state of all groups. It is safe for concurrent use.
-type Marks struct {
+// GroupStates holds the state of all groups. It is safe for concurrent use.
+type GroupStates struct {
 	mu      sync.RWMutex
 	agents  map[agentKey]*Group
 	devices map[Key]*Group
@@ -51,27 +51,29 @@ type agentKey struct {
 // Group holds the state of one group, and never changes. Nil is a group that nobody has touched.
 type Group struct {
 	isTaken bool
-	newest  int64 // no mark covers a later alert
-	marks   []Mark
+	newest  int64 // no change covers a later alert
+	changes []StateChange
 }
 
-// Mark closes or reopens some alerts. The latest mark that covers an alert decides.
-type Mark struct {
-	*Cover
+// StateChange closes or reopens some alerts. The latest change that covers an alert decides.
+type StateChange struct {
+	*Selection
 	Closes bool
-	newest int64 // like Group.newest, for the marks up to this one
+	newest int64 // like Group.newest, for the changes up to this one
 }
 
-func newMarks() *Marks { return &Marks{agents: map[agentKey]*Group{}, devices: map[Key]*Group{}} }
+func newGroupStates() *GroupStates {
+	return &GroupStates{agents: map[agentKey]*Group{}, devices: map[Key]*Group{}}
+}
 
-func (m *Marks) get(key Key) *Group {
+func (m *GroupStates) get(key Key) *Group {
 	if key.Host != "" {
 		return m.devices[key]
 	}
 	return m.agents[agentKey{key.Rule, key.Agent}]
 }
 
-func (m *Marks) apply(c change) {
+func (m *GroupStates) apply(c change) {
 	if c.Action == Note {
 		return
 	}
@@ -84,10 +86,10 @@ func (m *Marks) apply(c change) {
 	if c.setsOwner() {
 		g.isTaken = c.Action == Take
 	}
-	if c.Cover != nil {
-		_, last := c.Cover.Period()
+	if c.Selection != nil {
+		_, last := c.Selection.Period()
 		g.newest = max(g.newest, last)
-		g.marks = append(g.marks, Mark{Cover: c.Cover, Closes: c.Action == Close, newest: g.newest})
+		g.changes = append(g.changes, StateChange{Selection: c.Selection, Closes: c.Action == Close, newest: g.newest})
 	}
 	if c.Key.Host != "" {
 		m.devices[c.Key] = &g
@@ -97,7 +99,7 @@ func (m *Marks) apply(c change) {
 }
 
 // Append appends the groups of n keys to groups.
-func (m *Marks) Append(groups []*Group, n int, key func(i int) Key) []*Group {
+func (m *GroupStates) Append(groups []*Group, n int, key func(i int) Key) []*Group {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for i := range n {
@@ -107,7 +109,7 @@ func (m *Marks) Append(groups []*Group, n int, key func(i int) Key) []*Group {
 }
 
 // Each visits all groups that anybody has touched. Changes wait meanwhile.
-func (m *Marks) Each(visit func(Key, *Group)) {
+func (m *GroupStates) Each(visit func(Key, *Group)) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for key, g := range m.agents {
@@ -121,10 +123,10 @@ func (m *Marks) Each(visit func(Key, *Group)) {
 // IsTaken reports whether a user has taken the group.
 func (g *Group) IsTaken() bool { return g != nil && g.isTaken }
 
-// Since returns the marks that can cover alerts from a time on, the latest first.
-func (g *Group) Since(ms int64) iter.Seq[Mark] {
-	return func(yield func(Mark) bool) {
-		for _, m := range slices.Backward(g.marks) {
+// Since returns the changes that can cover alerts from a time on, the latest first.
+func (g *Group) Since(ms int64) iter.Seq[StateChange] {
+	return func(yield func(StateChange) bool) {
+		for _, m := range slices.Backward(g.changes) {
 			if m.newest < ms || !yield(m) {
 				return
 			}
@@ -136,10 +138,10 @@ func (g *Group) Since(ms int64) iter.Seq[Mark] {
 func (g *Group) MayBeClosed(ms int64) bool { return g != nil && ms <= g.newest }
 
 // IsClosed reports whether an alert is closed; g must not be nil. matches reports whether
-// the alert matches a cover's query. Reopening ignores the query, which errs on the safe side.
-func (g *Group) IsClosed(a *Alert, matches func(*Cover) bool) bool {
+// the alert matches a selection's query. Reopening ignores the query, which errs on the safe side.
+func (g *Group) IsClosed(a *Alert, matches func(*Selection) bool) bool {
 	for m := range g.Since(a.Time) {
-		if m.has(a) && (m.Query == "" || !m.Closes || matches(m.Cover)) {
+		if m.has(a) && (m.Query == "" || !m.Closes || matches(m.Selection)) {
 			return m.Closes
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"testudo/internal/analysis/dayfile"
 )
 
-// Cover describes the alerts of a group that a user has seen.
-type Cover struct {
+// Selection describes the alerts of a group that a user has seen.
+type Selection struct {
 	Spans   []Span `json:"spans"`
 	Lowest  int    `json:"lowest"` // level
 	Highest int    `json:"highest"`
@@ -24,7 +24,7 @@ type Cover struct {
 }
 
 // Period returns the times of the first and the last alert, in Unix milliseconds.
-func (c *Cover) Period() (first, last int64) {
+func (c *Selection) Period() (first, last int64) {
 	first, last = math.MaxInt64, math.MinInt64
 	for i := range c.Spans {
 		first = min(first, c.Spans[i].First)
@@ -34,7 +34,7 @@ func (c *Cover) Period() (first, last int64) {
 }
 
 // endBy limits the spans in the files of t's day and later to the alerts up to t.
-func (c *Cover) endBy(t time.Time) {
+func (c *Selection) endBy(t time.Time) {
 	for i := range c.Spans {
 		if s := &c.Spans[i]; s.To >= FileOf(dayfile.DayOf(t), 0) {
 			s.Last = min(s.Last, t.UnixMilli())
@@ -42,12 +42,12 @@ func (c *Cover) endBy(t time.Time) {
 	}
 }
 
-// has reports whether an alert lies within the cover's levels and spans. It ignores c.Query.
-func (c *Cover) has(a *Alert) bool {
+// has reports whether an alert lies within the selection's levels and spans. It ignores c.Query.
+func (c *Selection) has(a *Alert) bool {
 	return c.Lowest <= a.Level && a.Level <= c.Highest && slices.ContainsFunc(c.Spans, func(s Span) bool { return s.has(a) })
 }
 
-func (c *Cover) hasNode(name string) bool {
+func (c *Selection) hasNode(name string) bool {
 	return slices.ContainsFunc(c.Spans, func(s Span) bool { return s.Node == name })
 }
 
