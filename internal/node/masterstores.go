@@ -187,6 +187,11 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role) (rolePart, error)
 	s.tokens.SetUsers(users, hasher)
 	if lease == nil && s.plan.Embeds(config.APIService) { // an elected master hands over if it can't write
 		s.tokens.PrepareKey()
+		p.tasks = []task{{"check of API users", func(ctx context.Context) error {
+			users.Verify(ctx)
+			<-ctx.Done()
+			return nil
+		}}}
 	}
 	return p, nil
 }

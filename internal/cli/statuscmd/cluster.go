@@ -9,6 +9,9 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/home"
+	"testudo/internal/installation/identity"
+	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
 )
@@ -21,6 +24,9 @@ func (r *statusReport) addCluster(ctx context.Context) {
 		r.Problems = command.OrEmpty(r.Problems)
 	}()
 	r.Well = r.ready()
+	if !r.Running && r.remote == nil && r.Role != string(identity.Witness) {
+		r.addStoredState(ctx)
+	}
 	if !r.answers() {
 		return
 	}
@@ -39,6 +45,18 @@ func (r *statusReport) addCluster(ctx context.Context) {
 		r.Agents = countAgents(asking, r.Home)
 	}
 	r.Well = len(r.Problems) == 0 && (r.Ready == nil || *r.Ready)
+}
+
+// addStoredState adds the unreadable files that may keep a stopped node from starting.
+func (r *statusReport) addStoredState(ctx context.Context) {
+	cfg, _ := home.ReadConfig(r.Home, home.StartedAs(r.Home))
+	for _, p := range preflight.StoredState(ctx, cfg) {
+		severity := health.Warning
+		if p.Severity == config.SeverityError {
+			severity = health.Critical
+		}
+		r.addProblem(severity, p.Text, "")
+	}
 }
 
 func (r *statusReport) client() *ctl.Client {
@@ -70,7 +88,7 @@ func countAgents(ctx context.Context, dir string) map[string]int {
 func (r *statusReport) text(width int) string {
 	text := terminal.Printable(r.summary()) + "\n"
 	if !r.answers() {
-		return text
+		return text + ctl.ProblemsText(r.Problems)
 	}
 	if len(r.Nodes) > 0 {
 		text += r.NodesText(width)

@@ -78,6 +78,8 @@ func (d *Declaration) Remedy(cause error) string {
 		return "Upgrade this node."
 	case !errors.Is(cause, statefile.ErrDamaged):
 		return "Make " + d.Path() + " readable for the node's account."
+	case d.IfUnreadable == RefuseToStart:
+		return "Take " + d.Path() + " from a backup. If you have none, move it away; its content is then lost."
 	case d.Storage == MergedTable:
 		return "On a fixed master, copy " + d.Path() + " from a worker or a backup, or move it away to begin with an empty table. " +
 			"Other nodes get it from their master."

@@ -6,8 +6,11 @@ import (
 	"cmp"
 	"context"
 	"os"
+	"path/filepath"
 	"strings"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
@@ -65,6 +68,18 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.ports(ctx) // outside runAsNode: the wazuh account may not see which ports the running node holds
 	}
 	c.database(ctx) // outside runAsNode: root may own the database file until a node first starts
+	return c.problems
+}
+
+// StoredState returns the problems of a stopped node's agent database and small tables. It returns
+// none if this process may not open them.
+func StoredState(ctx context.Context, cfg *config.Config) []config.Problem {
+	if unix.Access(filepath.Join(cfg.Home, layout.DatabaseDir), unix.R_OK|unix.W_OK) != nil {
+		return nil
+	}
+	c := newCheck(cfg)
+	c.tables()
+	c.database(ctx)
 	return c.problems
 }
 

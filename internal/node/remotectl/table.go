@@ -1,4 +1,4 @@
-// Package remotectl runs the commands of "testudo ... --url" for users of the HTTP API
+// Package remotectl runs the commands that are given --url, for users of the HTTP API
 // (docs/reference/remote.md). A fixed table says which requests a user may send, and with which
 // permissions, and how the audit log names them. Most requests are those of the local socket, and go to the same handlers.
 package remotectl

@@ -1,4 +1,4 @@
-// Package output writes the results of the analysis: alerts, archives, the firewall log
+// Package output decides which files get the result of an event: alerts, archives, the firewall log
 // and the statistics.
 //
 // Each analysis worker has its own Worker, which renders records without locking and

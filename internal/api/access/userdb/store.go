@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -44,6 +45,8 @@ const (
 	// readTimeout bounds a Read. It is shorter than the request timeout, so that a database
 	// locked by another process is reported as locked, not as a request timeout.
 	readTimeout = 5 * time.Second
+	// verifyInterval is how often Verify tries unreadable users again.
+	verifyInterval = 10 * time.Second
 )
 
 // condition means that the master can't use rbac.db or security.yaml, so requests to the API fail
@@ -158,6 +161,24 @@ func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {
 		return nil
 	})
 	return snapshot, err
+}
+
+// Verify raises the Store's condition if the stored users are unreadable, without waiting for a
+// request. It returns once they are readable or gone, or ctx has ended. It changes no sound file.
+func (s *Store) Verify(ctx context.Context) {
+	for !s.isMissing(File) && !s.isSound(ctx) {
+		if _, err := s.Read(ctx); err == nil || !lifecycle.Sleep(ctx, verifyInterval) {
+			return
+		}
+	}
+	s.cfg.Health.Clear(condition)
+}
+
+func (s *Store) isSound(ctx context.Context) bool {
+	readOnly := New(Config{Home: s.cfg.Home})
+	defer readOnly.Close()
+	_, err := readOnly.Read(ctx)
+	return err == nil
 }
 
 // Version returns the version of the latest snapshot without waiting for the database. It

@@ -232,6 +232,25 @@ func TestStore_LeavesCorruptFileAlone(t *testing.T) {
 	}
 }
 
+func TestVerify_ReportsDamageBeforeAnyRequest(t *testing.T) {
+	s := newStore(t)
+	s.Verify(t.Context())
+	if !s.isMissing(File) {
+		t.Error("Verify has created the database")
+	}
+	read(t, s)
+	s.Close()
+	check.Must(t, os.Truncate(s.path(File), 8192))
+
+	s = openStore(t, s.cfg)
+	ctx, stop := context.WithCancel(t.Context())
+	var verifying sync.WaitGroup
+	verifying.Go(func() { s.Verify(ctx) })
+	check.Eventually(t, "the condition is raised", func() bool { return len(s.cfg.Health.All()) == 1 })
+	stop()
+	verifying.Wait()
+}
+
 func TestUpdate_RollsBack(t *testing.T) {
 	s := newStore(t)
 	_, err := s.Update(t.Context(), func(tx *Tx) error { return errors.Join(addUser("alice")(tx), addUser("wazuh")(tx)) })

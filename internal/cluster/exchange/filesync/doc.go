@@ -7,5 +7,5 @@
 // rescue.go archives the files that a worker is about to lose.
 //
 // With an elected master, adopt.go begins the term, commit.go puts each generation into
-// the ledger before workers get it, and standby.go saves a standby's local edits.
+// the ledger before workers get it, and edits.go saves a standby's local edits.
 package filesync
