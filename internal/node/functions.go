@@ -34,11 +34,11 @@ type apiFunctions struct {
 	agents   *agentapi.API
 	edits    editapi.Config // without the fields that depend on the role
 	analyser func() *analyser.Service
-	alerts   *alertapi.Store      // this node's alerts, which the pages of all nodes search
-	indexed  *alertapi.Indexer    // the alerts that no node has, from OpenSearch
-	bucket   *alertapi.Bucket     // likewise, from the bucket
-	shelf    *alertcoverage.Shelf // describes this node's files of alerts to the master
-	executor dapi.Fallback        // runs the functions that the node lacks; nil unless one is configured
+	alerts   *alertapi.Store          // this node's alerts, which the pages of all nodes search
+	indexed  *alertapi.Indexer        // the alerts that no node has, from OpenSearch
+	bucket   *alertapi.Bucket         // likewise, from the bucket
+	shelf    *alertcoverage.Catalogue // describes this node's files of alerts to the master
+	executor dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
 
 	// view samples this node's state for the web UI. A node without the HTTP API
 	// needs it too, because other nodes query it. viewOf adapts it to a role.

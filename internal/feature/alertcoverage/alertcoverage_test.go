@@ -39,8 +39,8 @@ type world struct {
 	ledger   ledgertest.Ledger
 	start    time.Time
 	keepDays int
-	worker   *Shelf // nil while it is down
-	home     string // the worker's
+	worker   *Catalogue // nil while it is down
+	home     string     // the worker's
 	roster   []member.Departure
 }
 
@@ -70,19 +70,19 @@ func (w *world) elect() { w.open("m", w.newHome(), w.ledger.Elect()) }
 
 func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 	w.Master = OpenMaster(w.Context(), MasterConfig{
-		Shelf:   NewShelf(home.Name(), name, w.retention),
-		Home:    home,
-		Tables:  ledgertest.Master(home, lease),
-		Health:  status.NewBoard(),
-		Log:     slog.New(slog.DiscardHandler),
-		Cluster: &fanout.Cluster{Self: name},
-		Members: func() []member.Member { return nil },
-		Absent:  func() []member.Departure { return w.roster },
+		Catalogue: NewCatalogue(home.Name(), name, w.retention),
+		Home:      home,
+		Tables:    ledgertest.Master(home, lease),
+		Health:    status.NewBoard(),
+		Log:       slog.New(slog.DiscardHandler),
+		Cluster:   &fanout.Cluster{Self: name},
+		Members:   func() []member.Member { return nil },
+		Absent:    func() []member.Departure { return w.roster },
 	})
 }
 
 func (w *world) startAs(name string) {
-	w.worker = NewShelf(w.home, name, w.retention)
+	w.worker = NewCatalogue(w.home, name, w.retention)
 	w.roster = []member.Departure{{Name: name}}
 }
 
@@ -351,7 +351,7 @@ func TestWorker_ReportsBeforeItStops(t *testing.T) {
 	inWorld(t, func(w *world) {
 		w.want()
 		w.raise(1)
-		worker := &Worker{Shelf: w.worker, Home: w.newHome()}
+		worker := &Worker{Catalogue: w.worker, Home: w.newHome()}
 		_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 		synctest.Wait()
 		worker.Flush(w.Context())
@@ -368,7 +368,7 @@ func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
 		w.forget()
 		w.roster = []member.Departure{{Name: "absent"}, {Name: "heir"}}
 		home := w.newHome()
-		heir := &Worker{Shelf: NewShelf(home.Name(), "heir", w.retention), Home: home}
+		heir := &Worker{Catalogue: NewCatalogue(home.Name(), "heir", w.retention), Home: home}
 		_, _, stop := pairtest.Connect(w.T, "heir", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(heir.Offer))
 		synctest.Wait()
 		w.round(w.Context(), time.Second)
@@ -386,7 +386,7 @@ func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
 func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 	inWorld(t, func(w *world) {
 		home := w.newHome()
-		worker := &Worker{Shelf: NewShelf(home.Name(), "w", w.retention), Home: home}
+		worker := &Worker{Catalogue: NewCatalogue(home.Name(), "w", w.retention), Home: home}
 		meet := func() []alertapi.Loss {
 			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 			defer stop()

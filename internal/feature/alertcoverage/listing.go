@@ -10,35 +10,35 @@ import (
 	"testudo/internal/platform/filewatch"
 )
 
-// UseNotifier lets the Shelf skip unchanged directories and files. Call it before the first use.
-func (s *Shelf) UseNotifier(n *filewatch.Notifier) { s.watch = n.Watch() }
+// UseNotifier lets the Catalogue skip unchanged directories and files. Call it before the first use.
+func (c *Catalogue) UseNotifier(n *filewatch.Notifier) { c.watch = n.Watch() }
 
 // relist updates s.ids, and forgets the files that have gone. The caller holds s.mu.
-func (s *Shelf) relist() error {
-	if !s.watch.IsDue() {
+func (c *Catalogue) relist() error {
+	if !c.watch.IsDue() {
 		return nil
 	}
-	listing, err := s.dir.List()
+	listing, err := c.dir.List()
 	if err != nil {
-		s.watch.KeepPolling()
+		c.watch.KeepPolling()
 		return err
 	}
 	present := make(map[dayfile.ID]shelved, len(listing.Files))
 	for _, id := range listing.Files {
-		present[id] = s.files[id]
+		present[id] = c.files[id]
 	}
-	s.ids = listing.Files
-	s.files = present
-	s.listed = time.Now()
-	if s.watch != nil {
-		s.watch.Set(s.watchedPaths()...)
+	c.ids = listing.Files
+	c.files = present
+	c.listed = time.Now()
+	if c.watch != nil {
+		c.watch.Set(c.watchedPaths()...)
 	}
 	return nil
 }
 
 // watchedPaths covers the names of all years, months and files, and the contents of the older files.
-func (s *Shelf) watchedPaths() []string {
-	root := filepath.Join(s.dir.Home, s.dir.String())
+func (c *Catalogue) watchedPaths() []string {
+	root := filepath.Join(c.dir.Home, c.dir.String())
 	patterns := []string{filepath.Join(root, "*")}
 	for _, level := range []string{"[0-9]*", "[0-9]*/*"} {
 		dirs, _ := fs.Glob(os.DirFS(root), level) // the pattern is valid
@@ -46,8 +46,8 @@ func (s *Shelf) watchedPaths() []string {
 			patterns = append(patterns, filepath.Join(root, dir, "*"))
 		}
 	}
-	for _, id := range s.ids[:max(len(s.ids)-newestFiles, 0)] {
-		path := filepath.Join(s.dir.Home, s.dir.Name(id))
+	for _, id := range c.ids[:max(len(c.ids)-newestFiles, 0)] {
+		path := filepath.Join(c.dir.Home, c.dir.Name(id))
 		patterns = append(patterns, path, path+".gz")
 	}
 	return patterns

@@ -18,7 +18,7 @@ func TestRelist_SeesEachChangeAtOnce(t *testing.T) {
 	w := &world{T: t, home: t.TempDir(), start: time.Date(2000, 1, 3, 0, 0, 0, 0, time.Local)}
 	expect := func(files int, change func()) {
 		t.Helper()
-		s := NewShelf(w.home, "w", w.retention)
+		s := NewCatalogue(w.home, "w", w.retention)
 		s.UseNotifier(notifier)
 		for range 2 {
 			check.Must(t, s.relist())

@@ -40,15 +40,15 @@ const (
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Shelf   *Shelf // the master's own
-	Home    confine.Dir
-	Tables  *ledger.Tables
-	Cluster *fanout.Cluster
-	Members func() []member.Member
-	Absent  func() []member.Departure
-	Bucket  *alertapi.Bucket // may be nil
-	Health  *status.Board
-	Log     *slog.Logger
+	Catalogue *Catalogue // the master's own
+	Home      confine.Dir
+	Tables    *ledger.Tables
+	Cluster   *fanout.Cluster
+	Members   func() []member.Member
+	Absent    func() []member.Departure
+	Bucket    *alertapi.Bucket // may be nil
+	Health    *status.Board
+	Log       *slog.Logger
 }
 
 // Master keeps the records of all nodes. It is safe for concurrent use.
@@ -194,15 +194,15 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 	defer cancel()
 	m.followRoster()
 
-	o := m.current().snapshot(m.cfg.Shelf.node)
-	o.Restored = m.cfg.Shelf.restoredAt
+	o := m.current().snapshot(m.cfg.Catalogue.node)
+	o.Restored = m.cfg.Catalogue.restoredAt
 	digest := o.digest()
 
 	_, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[struct{}]{
 		Feature: feature,
 		Timeout: limit,
 		Own: func(ctx context.Context) (struct{}, error) {
-			return struct{}{}, m.check(ctx, o.Master, m.cfg.Shelf.answer)
+			return struct{}{}, m.check(ctx, o.Master, m.cfg.Catalogue.answer)
 		},
 		Worker: func(ctx context.Context, s *session.Session) (struct{}, error) {
 			return struct{}{}, m.check(ctx, s.Name(), m.withSnapshot(askerOf(s), o, digest))
@@ -226,7 +226,7 @@ func (m *Master) followRoster() {
 		m.records[node] = cmp.Or(m.records[node], &record{})
 		return m.records[node]
 	}
-	expect(m.cfg.Shelf.node)
+	expect(m.cfg.Catalogue.node)
 	for _, d := range m.cfg.Absent() { // twice, or a worker that connects or leaves meanwhile would be missed
 		expect(d.Name)
 	}
@@ -252,7 +252,7 @@ func (m *Master) followRoster() {
 		}
 		keepDays := r.KeepDays
 		if r.HasLeft {
-			keepDays = m.cfg.Shelf.keepDays()
+			keepDays = m.cfg.Catalogue.keepDays()
 		}
 		m.records[node] = r.retained(keepDays, func(l loss) bool { return m.mayExpire(node, l) })
 	}

@@ -43,21 +43,21 @@ func lastRestore(home, node string) *Restore {
 }
 
 // measureRestore sets Restore.Kept, once. The caller holds s.mu.
-func (s *Shelf) measureRestore(files []file) {
-	if s.restore == nil || s.restore.Kept != 0 {
+func (c *Catalogue) measureRestore(files []file) {
+	if c.restore == nil || c.restore.Kept != 0 {
 		return
 	}
-	r := *s.restore
+	r := *c.restore
 	r.Kept = r.Made.UnixMilli()
 	for _, f := range files {
 		isFromBackup := f.First < r.Made.Add(time.Second).UnixMilli() // a new installation may have run before the restore
 		if isFromBackup && f.Last.Time > r.Kept {
 			f.Last = alertindex.Landmark{End: f.Last.End + 1, Time: r.Restored.UnixMilli()}
-			kept, _ := s.verify(f) // after an error, the loss begins too early
+			kept, _ := c.verify(f) // after an error, the loss begins too early
 			r.Kept = max(r.Kept, kept)
 		}
 	}
-	s.restore = &r
+	c.restore = &r
 }
 
 // isNewsTo reports whether a record knows nothing of the time between the backup and the restore.
@@ -85,13 +85,13 @@ func (f file) mayContinue(cut file) bool {
 
 // continues reports whether a file has the last record of a file that was cut. A restore puts the
 // missing records into a file of their own if the cut file has grown again.
-func (s *Shelf) continues(id dayfile.ID, cut file) bool {
-	f, err := s.dir.Open(id)
+func (c *Catalogue) continues(id dayfile.ID, cut file) bool {
+	f, err := c.dir.Open(id)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	end := sort.Search(int(s.files[id].Last.End), func(offset int) bool {
+	end := sort.Search(int(c.files[id].Last.End), func(offset int) bool {
 		found, _ := f.LastBefore(int64(offset) + 1) // after an error, its time is 0
 		return found.Time > cut.Last.Time
 	})

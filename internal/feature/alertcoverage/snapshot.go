@@ -123,7 +123,7 @@ func (w *Worker) answer(ctx context.Context, q question) (report, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if q.Snapshot == nil {
-		r, err := w.Shelf.answer(ctx, q)
+		r, err := w.Catalogue.answer(ctx, q)
 		r.Snapshot = w.snapshot
 		return r, err
 	}

@@ -12,9 +12,9 @@ import (
 
 // Worker is a worker's end of the exchange.
 type Worker struct {
-	Shelf  *Shelf
-	Home   confine.Dir
-	master atomic.Pointer[session.Session]
+	Catalogue *Catalogue
+	Home      confine.Dir
+	master    atomic.Pointer[session.Session]
 
 	mu       sync.Mutex
 	snapshot string // the digest of the stored snapshot

@@ -116,8 +116,8 @@ func horizon(keepDays int) int {
 	return dayfile.DayOf(time.Now().AddDate(0, 0, -keepDays))
 }
 
-// Shelf describes the files of alerts of this node. It is safe for concurrent use.
-type Shelf struct {
+// Catalogue describes the files of alerts of this node. It is safe for concurrent use.
+type Catalogue struct {
 	Spool SpoolProbe // set it before the first use; nil if the analysis is external
 
 	node       string
@@ -142,10 +142,10 @@ type shelved struct {
 	changed, checked time.Time
 }
 
-// NewShelf returns the Shelf of a node that hasn't written any alert since its start. keepDays
+// NewCatalogue returns the Catalogue of a node that hasn't written any alert since its start. keepDays
 // returns the retention, or 0 if there is none.
-func NewShelf(home, node string, keepDays func() int) *Shelf {
-	s := &Shelf{
+func NewCatalogue(home, node string, keepDays func() int) *Catalogue {
+	s := &Catalogue{
 		node:     node,
 		dir:      alertindex.Dir{Home: home},
 		keepDays: keepDays,
@@ -166,54 +166,54 @@ func decode[T question | report](text []byte) (message T, err error) {
 	return message, err
 }
 
-func (s *Shelf) answer(ctx context.Context, q question) (r report, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
+func (c *Catalogue) answer(ctx context.Context, q question) (r report, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if len(q.Verify) > 0 {
 		r.Kept = make([]int64, len(q.Verify))
 		for i, earlier := range q.Verify {
-			if r.Kept[i], err = s.verify(earlier); err != nil {
+			if r.Kept[i], err = c.verify(earlier); err != nil {
 				return r, err
 			}
 		}
 		return r, nil
 	}
 
-	if r.Files, err = s.list(ctx); err != nil {
+	if r.Files, err = c.list(ctx); err != nil {
 		return r, err
 	}
-	s.measureRestore(r.Files)
-	if older, newest := split(r.Files); s.older.of(older) == q.Known {
+	c.measureRestore(r.Files)
+	if older, newest := split(r.Files); c.older.of(older) == q.Known {
 		r.Files = newest
 		r.IsKnown = true
 	}
-	r.Started = s.started.UnixMilli()
+	r.Started = c.started.UnixMilli()
 	r.Now = time.Now().UnixMilli()
-	r.KeepDays = s.keepDays()
+	r.KeepDays = c.keepDays()
 	r.Horizon = horizon(r.KeepDays)
-	r.Pruned = s.dir.Pruned().File.Day // after the listing, because it is written before a file goes
-	r.Restore = s.restore
-	r.Spool = s.Spool.state()
+	r.Pruned = c.dir.Pruned().File.Day // after the listing, because it is written before a file goes
+	r.Restore = c.restore
+	r.Spool = c.Spool.state()
 	return r, nil
 }
 
 // list returns the files that have alerts. If ctx ends, the next call needn't read the same files again.
-func (s *Shelf) list(ctx context.Context) (files []file, err error) {
-	if err := s.relist(); err != nil {
+func (c *Catalogue) list(ctx context.Context) (files []file, err error) {
+	if err := c.relist(); err != nil {
 		return nil, err
 	}
-	files = slices.Grow(files, len(s.ids))
+	files = slices.Grow(files, len(c.ids))
 	outdated := time.Now().Add(-recheckTime)
-	for i, id := range s.ids {
+	for i, id := range c.ids {
 		if ctx.Err() != nil {
 			return nil, ctx.Err()
 		}
-		f := s.files[id]
-		mayDiffer := f.checked.Before(s.listed) || !f.isEndKnown()
-		isAmongNewest := i >= len(s.ids)-newestFiles
+		f := c.files[id]
+		mayDiffer := f.checked.Before(c.listed) || !f.isEndKnown()
+		isAmongNewest := i >= len(c.ids)-newestFiles
 		if isAmongNewest || mayDiffer && f.checked.Before(outdated) {
-			f = s.read(id, f)
-			s.files[id] = f
+			f = c.read(id, f)
+			c.files[id] = f
 		}
 		if f.Key != 0 {
 			files = append(files, f.file)
@@ -227,9 +227,9 @@ func (s *Shelf) list(ctx context.Context) (files []file, err error) {
 }
 
 // read describes a file. An unreadable file keeps its last description, because searches report it.
-func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
+func (c *Catalogue) read(id dayfile.ID, last shelved) shelved {
 	last.checked = time.Now()
-	f, err := s.dir.Open(id)
+	f, err := c.dir.Open(id)
 	if errors.Is(err, fs.ErrNotExist) {
 		return shelved{}
 	} else if err != nil {
@@ -260,15 +260,15 @@ func (s *Shelf) read(id dayfile.ID, last shelved) shelved {
 }
 
 // verify returns the element of report.Kept for an earlier state of a file.
-func (s *Shelf) verify(earlier file) (kept int64, err error) {
-	for id, present := range s.files {
-		if present.mayContinue(earlier) && s.continues(id, earlier) {
+func (c *Catalogue) verify(earlier file) (kept int64, err error) {
+	for id, present := range c.files {
+		if present.mayContinue(earlier) && c.continues(id, earlier) {
 			return allKept, nil
 		}
 		if present.Key != earlier.Key {
 			continue
 		}
-		f, err := s.dir.Open(id)
+		f, err := c.dir.Open(id)
 		if err != nil {
 			return 0, err
 		}
@@ -298,7 +298,7 @@ func keptUntil(f *alertindex.File, earlier file) int64 {
 
 // HasAlertsBefore reports whether a home has an alert from before t.
 func HasAlertsBefore(home string, t time.Time) bool {
-	s := Shelf{dir: alertindex.Dir{Home: home}}
+	s := Catalogue{dir: alertindex.Dir{Home: home}}
 	listing, _ := s.dir.List() // it has the files that could be listed
 	return slices.ContainsFunc(listing.Files, func(id dayfile.ID) bool {
 		f := s.read(id, shelved{})
