@@ -29,16 +29,16 @@ import (
 // apiFunctions holds the functions of the distributed API that are the same in both roles.
 type apiFunctions struct {
 	service
-	parts    []functions.Part
-	manager  *managerapi.API
-	agents   *agentapi.API
-	edits    editapi.Config // without the fields that depend on the role
-	analyser func() *analyser.Service
-	alerts   *alertapi.Store          // this node's alerts, which the pages of all nodes search
-	indexed  *alertapi.Indexer        // the alerts that no node has, from OpenSearch
-	bucket   *alertapi.Bucket         // likewise, from the bucket
-	shelf    *alertcoverage.Catalogue // describes this node's files of alerts to the master
-	executor dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
+	parts     []functions.Part
+	manager   *managerapi.API
+	agents    *agentapi.API
+	edits     editapi.Config // without the fields that depend on the role
+	analyser  func() *analyser.Service
+	alerts    *alertapi.Store          // this node's alerts, which the pages of all nodes search
+	indexed   *alertapi.Indexer        // the alerts that no node has, from OpenSearch
+	bucket    *alertapi.Bucket         // likewise, from the bucket
+	catalogue *alertcoverage.Catalogue // describes this node's files of alerts to the master
+	executor  dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
 
 	// view samples this node's state for the web UI. A node without the HTTP API
 	// needs it too, because other nodes query it. viewOf adapts it to a role.

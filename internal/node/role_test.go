@@ -134,8 +134,8 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	s, log := site{T: t, port: freeport.New(t)}, check.NewLog()
 	a, b := s.startChanging("a", config.Master, log), s.startChanging("b", config.Worker, log)
 	awaitReady(t, a.instance)
-	var book ledgertest.Ledger
-	a.become(roleSpec{master: true, lease: book.Elect()})
+	var ledger ledgertest.Ledger
+	a.become(roleSpec{master: true, lease: ledger.Elect()})
 	key, err := enrol(t, a.instance, enrolment.Request{Name: "steady"})
 	s.must(err)
 	s.await("the worker has the key", func() bool { return b.ready() && hasKey(t, b.cfg, key) })
@@ -153,7 +153,7 @@ func TestRoles_ChangeWhileTheNodeRuns(t *testing.T) {
 	for i := range swaps {
 		line.Offer(fmt.Appendf(nil, "1:/var/log/app:swap %d", i))
 		master, worker = worker, master
-		lease := book.Elect() // revokes the old master's lease while it is still serving
+		lease := ledger.Elect() // revokes the old master's lease while it is still serving
 		worker.become(roleSpec{})
 		master.become(roleSpec{master: true, lease: lease})
 		s.await("the worker has its master", func() bool { return len(statusOf(t, master.instance).Workers) == 1 })

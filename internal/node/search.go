@@ -74,10 +74,10 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	s.onClose(s.alerts.Close)
 
 	alertDays := func() int { return retentiondelay.DaysInForce(b.current(), false) }
-	s.shelf = alertcoverage.NewCatalogue(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
-	s.shelf.UseNotifier(b.notifier)
+	s.catalogue = alertcoverage.NewCatalogue(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
+	s.catalogue.UseNotifier(b.notifier)
 	if analyses {
-		s.shelf.Spool = func() (time.Duration, time.Time) {
+		s.catalogue.Spool = func() (time.Duration, time.Time) {
 			return analysis().Backlog(), analysis().Spool().DamagedAt()
 		}
 	}
@@ -105,7 +105,7 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 	m := r.master
 	s.functions.bucket.Recheck()
 	m.coverage = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
-		Catalogue: s.functions.shelf, Bucket: s.functions.bucket, Home: s.home, Tables: r.tables,
+		Catalogue: s.functions.catalogue, Bucket: s.functions.bucket, Home: s.home, Tables: r.tables,
 		Cluster: m.cluster, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
 	})
 	if len(m.coverage.Inherited()) > 0 {
@@ -128,7 +128,7 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 }
 
 func (s *roleRunner) workerSearch(_ context.Context, r *role) (rolePart, error) {
-	r.worker.coverage = &alertcoverage.Worker{Catalogue: s.functions.shelf, Home: s.home}
+	r.worker.coverage = &alertcoverage.Worker{Catalogue: s.functions.catalogue, Home: s.home}
 	return rolePart{
 		exchanges: []member.Exchange{r.worker.coverage},
 		commands:  []command{leftToMaster(alertcoverage.Command)},

@@ -13,7 +13,7 @@ import (
 // omission takes the place of words that not all alerts are known to share.
 const omission = "…"
 
-// examplePrefix groupStates a description that may not fit all alerts.
+// examplePrefix marks a description that may not fit all alerts.
 const examplePrefix = "e.g. "
 
 var (
@@ -143,7 +143,7 @@ func omitAddresses(text string) string {
 	return joinWords(wordsOf(text))
 }
 
-// asExample groupStates one alert's description as an example of count alerts, and removes its addresses.
+// asExample marks one alert's description as an example of count alerts, and removes its addresses.
 func asExample(description string, count int) string {
 	if count == 1 || description == "" {
 		return description

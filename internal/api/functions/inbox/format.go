@@ -96,7 +96,8 @@ func decodeTable(records ledger.Records) (h head, acts []*act) {
 	return h, acts
 }
 
-// ticket is a signed selection: a Sight that the master has sealed, so that a user can't close alerts in advance.
+// ticket is a signed selection: a Sight that the master has sealed, so that a user can't close
+// alerts in advance.
 type ticket struct {
 	Sight
 	Serial int64 `json:"serial,omitempty"` // of the group's latest act

@@ -24,31 +24,31 @@ type Selection struct {
 }
 
 // Period returns the times of the first and the last alert, in Unix milliseconds.
-func (c *Selection) Period() (first, last int64) {
+func (sel *Selection) Period() (first, last int64) {
 	first, last = math.MaxInt64, math.MinInt64
-	for i := range c.Spans {
-		first = min(first, c.Spans[i].First)
-		last = max(last, c.Spans[i].Last)
+	for i := range sel.Spans {
+		first = min(first, sel.Spans[i].First)
+		last = max(last, sel.Spans[i].Last)
 	}
 	return first, last
 }
 
 // endBy limits the spans in the files of t's day and later to the alerts up to t.
-func (c *Selection) endBy(t time.Time) {
-	for i := range c.Spans {
-		if s := &c.Spans[i]; s.To >= FileOf(dayfile.DayOf(t), 0) {
+func (sel *Selection) endBy(t time.Time) {
+	for i := range sel.Spans {
+		if s := &sel.Spans[i]; s.To >= FileOf(dayfile.DayOf(t), 0) {
 			s.Last = min(s.Last, t.UnixMilli())
 		}
 	}
 }
 
-// has reports whether an alert lies within the selection's levels and spans. It ignores c.Query.
-func (c *Selection) has(a *Alert) bool {
-	return c.Lowest <= a.Level && a.Level <= c.Highest && slices.ContainsFunc(c.Spans, func(s Span) bool { return s.has(a) })
+// has reports whether an alert lies within the selection's levels and spans. It ignores sel.Query.
+func (sel *Selection) has(a *Alert) bool {
+	return sel.Lowest <= a.Level && a.Level <= sel.Highest && slices.ContainsFunc(sel.Spans, func(s Span) bool { return s.has(a) })
 }
 
-func (c *Selection) hasNode(name string) bool {
-	return slices.ContainsFunc(c.Spans, func(s Span) bool { return s.Node == name })
+func (sel *Selection) hasNode(name string) bool {
+	return slices.ContainsFunc(sel.Spans, func(s Span) bool { return s.Node == name })
 }
 
 // File numbers a node's files of alerts in the order in which it writes them.

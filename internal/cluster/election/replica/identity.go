@@ -40,8 +40,9 @@ const (
 	OpBackup   = "backup.write"
 )
 
-// lineage identifies one history of the ledger. Only nodes of one lineage exchange votes
-// and entries.
+// lineage is a generation of the ledger: one history, from the founding of the cluster, a forced
+// promotion or a restore on. Only nodes of one lineage exchange votes and entries. The word is part
+// of files, of JSON and, through gob, of the messages between nodes.
 type lineage struct {
 	Origin string `json:"origin"` // random, chosen when the cluster was founded
 	Number uint64 `json:"number"` // grows with each forced promotion

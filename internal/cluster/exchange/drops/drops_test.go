@@ -73,7 +73,7 @@ func TestTracker_IsBounded(t *testing.T) {
 	}
 	check.Must(t, b.enter(t.Context(), "m", fiveDrops))
 	if b.size >= maxTrackerBytes || b.records["007"].size == 0 {
-		t.Errorf("the book has %d bytes, and the new record %d", b.size, b.records["007"].size)
+		t.Errorf("the tracker has %d bytes, and the new record %d", b.size, b.records["007"].size)
 	}
 }
 
