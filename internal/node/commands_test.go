@@ -18,6 +18,11 @@ func TestCommands_HaveDecisions(t *testing.T) {
 	for _, role := range []config.Role{config.Master, config.Worker} {
 		n := newShapeHome(t, role).build("")
 		names = append(names, sorted.Keys(n.handlers(n.roles.latest())))
+		for name, handle := range n.roles.latest().commands.Operator {
+			if handle == nil {
+				t.Errorf("the %s has no handler for %s", role, name)
+			}
+		}
 		n.Close()
 	}
 	if !slices.Equal(names[0], names[1]) {

@@ -18,6 +18,7 @@ type Declaration struct {
 
 	OnRestore RestoreRule
 	// IfLost tells the operator what it means to lose the changes since a backup, and what to do.
+	// A command that it quotes must be whole, because the output adds --home to it.
 	IfLost       string
 	IfUnreadable Reaction
 

@@ -52,7 +52,8 @@ func (s *Store) Load(ctx context.Context) (Records, error) {
 	return maps.Clone(s.records), nil
 }
 
-// Opened returns a channel that is closed once Load succeeds. Tables.Run keeps trying.
+// Opened returns a channel that is closed once the table is open, so that Load will succeed.
+// Tables.Run keeps trying to open it.
 func (s *Store) Opened() <-chan struct{} { return s.opened }
 
 // All returns a copy of the committed records. The caller must have loaded the table.
@@ -102,7 +103,9 @@ func (s *Store) Commit(ctx context.Context, changes Records) error {
 	defer s.writing.Unlock()
 	switch {
 	case !s.isLoaded:
-		return unreadable{fmt.Errorf("the table %s isn't loaded", s.table.Name)}
+		return fmt.Errorf("can't change %s before the table is loaded", s.table.Holds)
+	case s.table.Storage != NodeTable && !s.tables.cfg.IsMaster:
+		return fmt.Errorf("only the master can change %s", s.table.Holds)
 	case len(changes) == 0:
 		return nil
 	}

@@ -158,8 +158,8 @@ func TestStore_TakesARepairedFile(t *testing.T) {
 		check.Must(t, home.WriteFile(table.Path(), repaired, 0o600))
 		wantConditions(t, health)
 		<-s.Opened()
-		if err := s.Commit(t.Context(), ledger.Records{"a": {2}}); !errors.Is(err, ledger.ErrUnreadable) {
-			t.Errorf("a commit by an owner that hasn't seen the records: %v", err)
+		if err := s.Commit(t.Context(), ledger.Records{"a": {2}}); err == nil {
+			t.Error("an owner that hasn't seen the records can commit")
 		}
 		if got, err := s.Load(t.Context()); err != nil || got["a"][0] != 1 {
 			t.Errorf("got %v, %v", got, err)

@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 // marker identifies the nth record of a table. It is also a valid shared key.
 func marker(n int) string { return strings.Repeat(strconv.Itoa(n), 32) }
 
-// sample returns the nth record of a table. Only a table that rejects "{}" needs a case.
+// sample returns the nth record of a table. Only a table that rejects all empty JSON values needs a case.
 func sample(d *ledger.Declaration, n int) ledger.Records {
 	switch d {
 	case sharedkey.Table:
@@ -60,7 +60,12 @@ func sample(d *ledger.Declaration, n int) ledger.Records {
 	case ledger.GapsTable:
 		return ledger.Records{"1/" + marker(n): []byte(`[]`)}
 	}
-	return ledger.Records{marker(n): []byte(`{}`)}
+	for _, value := range []string{`{}`, `[]`, `""`, `0`} {
+		if d.Check == nil || d.Check(marker(n), []byte(value)) == nil {
+			return ledger.Records{marker(n): []byte(value)}
+		}
+	}
+	panic("add a case for the table " + d.Name + " to the function sample")
 }
 
 // found returns which of the two records a table has: "", "1", "2" or "12".
