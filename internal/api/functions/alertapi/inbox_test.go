@@ -18,6 +18,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/ledgertest"
 )
 
 // useInbox gives the world a new, empty inbox.
@@ -29,6 +30,7 @@ func (w *world) useInbox() {
 	w.t.Cleanup(func() { home.Close() })
 	store := inbox.NewStore(inbox.Config{
 		Home:          home,
+		Tables:        ledgertest.Master(home, nil),
 		Visible:       w.nodes[0].VisibleTo,
 		IsFormer:      w.nodes[0].cfg.IsFormer,
 		RetentionDays: func() int { return 0 },
