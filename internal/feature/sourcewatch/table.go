@@ -13,7 +13,7 @@ var Table = &ledger.Declaration{
 	Holds:        "the record of which sources of logs are steady, silent or accepted",
 	Storage:      ledger.MasterTable,
 	OnRestore:    ledger.GoBack,
-	IfLost:       "Newer sources of logs are learnt again, and raise no alert if they are silent by now; repeat 'testudo sources accept'.",
+	IfLost:       "Newer sources of logs are learnt again, and raise no alert if they are silent by now; repeat 'testudo sources accept SOURCE'.",
 	IfUnreadable: ledger.SetAside,
 	Check:        checkRecord,
 	IsLarge:      true,

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// gapShownFor is how long "testudo doctor" mentions an accident.
+// gapShownFor is how long "testudo status" mentions an accident.
 const gapShownFor = 7 * 24 * time.Hour
 
 // StateGaps shows the periods whose changes the master's tables may lack.
