@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/installation/removal"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/e2e"
 )
@@ -133,7 +133,7 @@ func (w *fileWriter) remove(path string) error {
 		return err
 	}
 	defer home.Close()
-	removal.Announce(home, path)
+	deletemark.Announce(home, path)
 	return home.Remove(path)
 }
 

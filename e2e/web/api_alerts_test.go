@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/config"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
@@ -242,7 +242,7 @@ func TestAlerts_WithoutCluster(t *testing.T) {
 	if got != "log9 log6 log3 log0" {
 		t.Errorf("the pages hold %s", got)
 	}
-	a, err := ctl.New(n.Home).Alerts(t.Context(), alertsearch.Request{Operation: alertsearch.List, Until: alertsDay, Limit: alertapi.MaxRows})
+	a, err := ctl.New(n.Home).Alerts(t.Context(), searchapi.Request{Operation: searchapi.List, Until: alertsDay, Limit: alertsearch.MaxRows})
 	if err != nil || !a.Complete || len(a.Items) != 2 || a.Cursor == "" {
 		t.Fatalf("the socket's answer isn't a first page of two alerts: %v", err)
 	}

@@ -12,8 +12,8 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
 )
@@ -68,7 +68,7 @@ func writeGroups(n *apitest.Node, start time.Time, alerts, agents, rules int) {
 
 func closeOlderGroups(b *testing.B, api *apitest.Client) {
 	for rule := range olderRules {
-		var found struct{ Data alertsearch.Answer }
+		var found struct{ Data searchapi.Answer }
 		api.Get(fmt.Sprintf("/alerts/groups?state=open&since=7d&until=2d&limit=%d&query=rule:%d", olderAgents, 1000+rule)).Decode(&found)
 		r := inbox.Request{Action: inbox.Close, Text: "Expected"}
 		for _, g := range found.Data.Groups {

@@ -15,8 +15,8 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/contract"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/node/failover"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/e2e"
@@ -128,16 +128,16 @@ func TestFailover_Inbox(t *testing.T) {
 	web := connectSender(t, 1, rest[0].AgentAddress)
 	web.raise("high", "Break-in", "203.0.113.7")
 	web.raise("medium", "Probe", "203.0.113.7")
-	list := func(api *apitest.Client, state string, want int) []alertsearch.Group {
-		var found struct{ Data alertsearch.Answer }
+	list := func(api *apitest.Client, state string, want int) []searchapi.Group {
+		var found struct{ Data searchapi.Answer }
 		c.Wait(fmt.Sprintf("%d groups are %s", want, state), func() bool {
-			found.Data = alertsearch.Answer{}
+			found.Data = searchapi.Answer{}
 			api.Get("/alerts/groups?query=rule:100100..100102&state=" + state).Decode(&found)
 			return len(found.Data.Groups) == want && len(found.Data.Notes) == 0
 		})
 		return found.Data.Groups
 	}
-	act := func(api *apitest.Client, action inbox.Action, g alertsearch.Group) {
+	act := func(api *apitest.Client, action inbox.Action, g searchapi.Group) {
 		body, _ := json.Marshal(inbox.Request{Action: action, Tickets: []string{g.Inbox.Ticket}, Text: "because"})
 		c.Wait("a master takes the action", func() bool {
 			return api.Do(http.MethodPost, "/alerts/inbox/actions", string(body)).Status == http.StatusOK

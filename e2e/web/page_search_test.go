@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/testkit/check"
 )
 
@@ -25,9 +25,9 @@ type slowNode struct {
 }
 
 func (n *slowNode) Call(_ context.Context, r *dapi.Request) dapi.Answer {
-	var data any = []alertapi.Node{{Name: "mgr-02", Connected: true, Testudo: true}}
+	var data any = []alertsearch.Node{{Name: "mgr-02", Connected: true, Testudo: true}}
 	if request := r.Args.Get("request"); request != nil {
-		var q alertapi.Query
+		var q alertsearch.Query
 		check.Must(n.t, json.Unmarshal(request, &q))
 		n.mu.Lock()
 		defer n.mu.Unlock()
@@ -41,7 +41,7 @@ func (n *slowNode) Call(_ context.Context, r *dapi.Request) dapi.Answer {
 
 func withSlowNode(t *testing.T) *visitor {
 	w := newWorld()
-	w.alerts = alertapi.NewCluster(alertapi.ClusterConfig{Node: "mgr-02", Calls: &slowNode{t: t, requests: map[time.Time]int{}}})
+	w.alerts = alertsearch.NewCluster(alertsearch.ClusterConfig{Node: "mgr-02", Calls: &slowNode{t: t, requests: map[time.Time]int{}}})
 	return w.loggedIn(t)
 }
 

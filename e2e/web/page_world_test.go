@@ -23,7 +23,7 @@ import (
 
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/webui"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/health"
@@ -52,7 +52,7 @@ type world struct {
 	files       clusterview.Files
 	log         []string
 	groups      []string
-	alerts      *alertapi.Cluster
+	alerts      *alertsearch.Cluster
 	calls       map[string]int // number of calls, by API operation or method of webui.ClusterView
 }
 

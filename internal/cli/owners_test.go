@@ -17,8 +17,8 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/osthread"
-	"testudo/internal/platform/owned"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/need"
@@ -45,9 +45,11 @@ func TestOwners_UsersHome(t *testing.T) {
 			}
 			for _, line := range ownersScript(t) {
 				m.run(line)
-				m.expect(line, func(_ string, owner owned.Owner) bool { return owner == owned.Owner{UID: ordinaryID, GID: ordinaryID} })
+				m.expect(line, func(_ string, owner fileowner.Owner) bool {
+					return owner == fileowner.Owner{UID: ordinaryID, GID: ordinaryID}
+				})
 			}
-			m.expect("the script, whose files of state each need a row in package layout", func(name string, _ owned.Owner) bool {
+			m.expect("the script, whose files of state each need a row in package layout", func(name string, _ fileowner.Owner) bool {
 				_, hasRow := layout.Find(name)
 				return hasRow || !strings.HasPrefix(name, layout.DatabaseDir+"/")
 			})
@@ -72,7 +74,7 @@ func TestOwners_PackagedHome(t *testing.T) {
 		"testudo restore m/backup/own.tgz --yes --home r",
 	} {
 		m.run(line)
-		m.expect(line, func(name string, owner owned.Owner) bool { return owner.IsRoot() == rootKeeps.MatchString(name) })
+		m.expect(line, func(name string, owner fileowner.Owner) bool { return owner.IsRoot() == rootKeeps.MatchString(name) })
 	}
 }
 
@@ -174,15 +176,15 @@ func (m *machine) run(line string) {
 
 // expect checks every entry of every home. It waits, because a node that stays root sets the
 // owner of a file just after creating it.
-func (m *machine) expect(after string, isRight func(name string, owner owned.Owner) bool) {
+func (m *machine) expect(after string, isRight func(name string, owner fileowner.Owner) bool) {
 	m.t.Helper()
 	check.Within(m.t, 10*time.Second, func() string {
 		var wrong []string
 		for _, dir := range ownersHomes {
 			tree := os.DirFS(filepath.Join(m.dir, dir))
 			_ = fs.WalkDir(tree, ".", func(name string, _ fs.DirEntry, _ error) error { // files come and go
-				if info, err := fs.Lstat(tree, name); err == nil && !isRight(name, owned.Of(info)) {
-					wrong = append(wrong, fmt.Sprintf("%s/%s, of %v", dir, name, owned.Of(info)))
+				if info, err := fs.Lstat(tree, name); err == nil && !isRight(name, fileowner.Of(info)) {
+					wrong = append(wrong, fmt.Sprintf("%s/%s, of %v", dir, name, fileowner.Of(info)))
 				}
 				return nil
 			})

@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/agents/db/datamove"
 	"testudo/internal/agents/link/eventsocket"
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
@@ -239,9 +239,9 @@ func ruleFiles() manifest.Items {
 }
 
 // newLabels returns the cache of agent labels for alerts.
-func newLabels(b *base, cfg *config.Config, db *database) *enrich.LabelCache {
+func newLabels(b *base, cfg *config.Config, db *database) *agentlabels.LabelCache {
 	set := &cfg.Analysis
-	o := enrich.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
+	o := agentlabels.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
 	o.Groups = cfg.Indexer.SuffixFrom == config.SuffixFromGroup
 	if db.store != nil {
 		o.Epoch = db.store.LabelsEpoch
@@ -249,5 +249,5 @@ func newLabels(b *base, cfg *config.Config, db *database) *enrich.LabelCache {
 	for _, l := range set.Labels {
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
-	return enrich.NewLabelCache(db.queries, o)
+	return agentlabels.NewLabelCache(db.queries, o)
 }

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
 	"testudo/internal/platform/throttle"
@@ -134,8 +134,8 @@ func (b *base) clusterSection() *config.Cluster {
 }
 
 // proxyGate returns the reader of PROXY headers for the named port.
-func (b *base) proxyGate(port, task string) *proxy.Gate {
-	return &proxy.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.taskLog(task)}
+func (b *base) proxyGate(port, task string) *realip.Gate {
+	return &realip.Gate{Port: port, Trusted: b.cfg.Testudo.TrustedProxies, Metrics: b.metrics, Log: b.taskLog(task)}
 }
 
 // warnOfUnusable raises a health condition if a service had to skip invalid sections of

@@ -5,13 +5,13 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/analysis/spool"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/config"
 )
 
 // newBucket builds the check that this node could search the bucket, and the last upload at a stop.
 // The other uploads are destinations of newNotifications.
-func newBucket(b *base, bucket *alertapi.Bucket, e *election, destinations *forward.Pool) *service {
+func newBucket(b *base, bucket *alertsearch.Bucket, e *election, destinations *forward.Pool) *service {
 	s := &service{stage: stageBucket}
 	hasRun := false
 	s.run("check of the bucket", func(ctx context.Context) error {

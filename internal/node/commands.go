@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/call/localsock"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/transport/operator"
@@ -72,7 +72,7 @@ func (n *instance) ownHandlers() operator.Handlers {
 		return struct{}{}, nil
 	}
 	return operator.Handlers{
-		alertsearch.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
+		searchapi.Command.Name: func(ctx context.Context, request []byte) ([]byte, error) {
 			return n.http.alerts.Handle(ctx, request) // Late: n.http is built later
 		},
 		drain.UploadCommand.Name:       operator.Handle(drain.UploadCommand, upload),

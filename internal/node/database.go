@@ -17,9 +17,9 @@ import (
 	"testudo/internal/agents/db/storeadapter"
 	"testudo/internal/agents/db/wdb"
 	"testudo/internal/agents/db/wdbhttp"
+	"testudo/internal/agents/enrol/enroldb"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/enrol/rows"
 	"testudo/internal/agents/link/control"
 	"testudo/internal/agents/vulnerability/scanner"
 	"testudo/internal/analysis/alerts/mitre"
@@ -136,7 +136,7 @@ func (db *database) useExternal(b *base) {
 	db.onClose(client.Close)
 	external := wdb.NewExternal(client, b.taskLog("Database"))
 	db.queries = wdb.NewRemote(client, b.taskLog("Database"), b.metrics)
-	db.agents, db.rows, db.nodeOf = external, rows.External(external, b.home, b.taskLog("Database")), external.EachNode
+	db.agents, db.rows, db.nodeOf = external, enroldb.External(external, b.home, b.taskLog("Database")), external.EachNode
 	db.read = agentapi.Config{Database: agentapi.External{Foreign: external}, Tasks: external.Tasks()}
 	db.change = agentapi.ChangeConfig{Groups: external, States: external}
 	db.infoSource, db.infoSink, db.groupSource, db.groupSink = external, external, external, external
@@ -150,7 +150,7 @@ func (db *database) useExternal(b *base) {
 
 func (db *database) useEmbedded(b *base) {
 	store := db.store
-	db.agents, db.rows, db.nodeOf = store, rows.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
+	db.agents, db.rows, db.nodeOf = store, enroldb.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
 	db.rows = forgettingRows{db.rows, db, b.taskLog("Database")}
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
 	db.change = agentapi.ChangeConfig{Groups: store, States: store}
@@ -255,7 +255,7 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Agents: table, Groups: table, Self: table, Watch: db.watcher.Watch, Changes: db.watcher.Follow(), Replaced: db.store.Replaced(),
 		Databases: db.inventory, KeysArrived: roles.keysArrived,
 		Removed: func(ctx context.Context, id agent.ID) error {
-			return errors.Join(db.forget(ctx, id), rows.RemoveInventory(ctx, db.inventory, id))
+			return errors.Join(db.forget(ctx, id), enroldb.RemoveInventory(ctx, db.inventory, id))
 		},
 		Renamed:  b.holders.Renamed,
 		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },

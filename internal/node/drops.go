@@ -3,7 +3,7 @@ package node
 import (
 	"context"
 
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/dropwatch"
 	"testudo/internal/installation/config"
@@ -19,18 +19,18 @@ func (s *agentListener) watchDrops(b *base, agents dropwatch.Agents, roles *role
 	s.run("agents' dropped lines", s.drops.Run)
 }
 
-// sampleAgents is a drops.Sampler.
-func (n *instance) sampleAgents(ctx context.Context) drops.Sample {
+// sampleAgents is a agentdrops.Sampler.
+func (n *instance) sampleAgents(ctx context.Context) agentdrops.Sample {
 	switch {
 	case n.listen.drops != nil:
 		return n.listen.drops.Sample(ctx)
 	case n.plan.Of(config.ListenerService).Mode == services.External:
-		return drops.Sample{Unknown: "its agents connect to another program"}
+		return agentdrops.Sample{Unknown: "its agents connect to another program"}
 	}
-	return drops.Sample{}
+	return agentdrops.Sample{}
 }
 
-func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
+func (s *roleSwitch) reportDrops(ctx context.Context, r agentdrops.Report) error {
 	ctx, call, err := s.enter(ctx)
 	if err != nil {
 		return err
@@ -39,21 +39,21 @@ func (s *roleSwitch) reportDrops(ctx context.Context, r drops.Report) error {
 	return call.reportDrops(ctx, r)
 }
 
-func (s *roleRunner) dropTracker(store *ledger.Store) *drops.Tracker {
-	announce := func(ctx context.Context, loss drops.Loss) error {
+func (s *roleRunner) dropTracker(store *ledger.Store) *agentdrops.Tracker {
+	announce := func(ctx context.Context, loss agentdrops.Loss) error {
 		return s.submit(ctx, dropwatch.Event(loss).Message())
 	}
-	return &drops.Tracker{Store: store, Announce: announce}
+	return &agentdrops.Tracker{Store: store, Announce: announce}
 }
 
 func (s *roleRunner) masterDrops(_ context.Context, r *role) (rolePart, error) {
-	end := &drops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Tracker: s.dropTracker(r.tables.Store(drops.Table))}
+	end := &agentdrops.Master{Cluster: r.master.cluster, Sample: s.sampleAgents, Tracker: s.dropTracker(r.tables.Store(agentdrops.Table))}
 	r.reportDrops = end.Report
-	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(agentdrops.Command, end.Handle)}}, nil
 }
 
 func (s *roleRunner) workerDrops(_ context.Context, r *role) (rolePart, error) {
-	end := &drops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Tracker: s.dropTracker(s.ownTables.Store(drops.OwnTable))}
+	end := &agentdrops.Worker{Name: s.cfg.Cluster.NodeName, Sample: s.sampleAgents, Tracker: s.dropTracker(s.ownTables.Store(agentdrops.OwnTable))}
 	r.reportDrops = end.Report
-	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(drops.Command, end.Handle)}}, nil
+	return rolePart{exchanges: []member.Exchange{end}, commands: []command{answered(agentdrops.Command, end.Handle)}}, nil
 }

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
@@ -65,7 +65,7 @@ func TestDrops_OfAnAgentThatMoves(t *testing.T) {
 	}
 	for _, c := range homes {
 		check.Eventually(t, "the survey names the agent", func() bool {
-			survey, _ := ctl.Send(t.Context(), ctl.New(c.Home), drops.Command, drops.Request{Node: "w"})
+			survey, _ := ctl.Send(t.Context(), ctl.New(c.Home), agentdrops.Command, agentdrops.Request{Node: "w"})
 			return strings.Contains(survey.Warning(), "001 web (above 60 lines")
 		})
 	}

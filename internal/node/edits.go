@@ -7,9 +7,9 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/agentapi"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/feature/filecheck"
 )
 
@@ -31,8 +31,8 @@ func editConfig(b *base, state nodeState, rules editapi.RulesetStore, groups edi
 			return nil
 		},
 		Alert: func(ctx context.Context, c *dapi.Call, reference string) (string, error) {
-			who := alertapi.User{Name: c.User, Permissions: c.Permissions}
-			found, err := state.alertSearch().Run(ctx, who, alertsearch.Request{Operation: alertsearch.Get, Reference: reference})
+			who := alertsearch.User{Name: c.User, Permissions: c.Permissions}
+			found, err := state.alertSearch().Run(ctx, who, searchapi.Request{Operation: searchapi.Get, Reference: reference})
 			if err != nil {
 				return "", err
 			}

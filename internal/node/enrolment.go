@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/statusview"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -29,7 +29,7 @@ type enrolmentService struct {
 	b      *base
 	roles  *roleSwitch
 	tooNew *versionrefusal.Refusals
-	proxy  *proxy.Gate
+	proxy  *realip.Gate
 	socket *service // nil while enrolment is disabled
 	ports  ports[*enrolport.Server]
 }

@@ -10,7 +10,6 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions"
 	"testudo/internal/api/functions/agentapi"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/api/functions/executor"
@@ -18,6 +17,7 @@ import (
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/filecheck"
@@ -34,9 +34,9 @@ type apiFunctions struct {
 	agents    *agentapi.API
 	edits     editapi.Config // without the fields that depend on the role
 	analyser  func() *analyser.Service
-	alerts    *alertapi.Store          // this node's alerts, which the pages of all nodes search
-	indexed   *alertapi.Indexer        // the alerts that no node has, from OpenSearch
-	bucket    *alertapi.Bucket         // likewise, from the bucket
+	alerts    *alertsearch.Store       // this node's alerts, which the pages of all nodes search
+	indexed   *alertsearch.Indexer     // the alerts that no node has, from OpenSearch
+	bucket    *alertsearch.Bucket      // likewise, from the bucket
 	catalogue *alertcoverage.Catalogue // describes this node's files of alerts to the master
 	executor  dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
 
@@ -54,7 +54,7 @@ type nodeState interface {
 	receivedEvents() uint64
 	analyser() *analyser.Service
 	vitals() clusterview.Vitals
-	alertSearch() *alertsearch.Service
+	alertSearch() *searchapi.Service
 	restarter() func()
 	storeConf(ctx context.Context, text []byte, write func() error) error
 }

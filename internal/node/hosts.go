@@ -8,7 +8,7 @@ import (
 	"testudo/internal/agents/db/hostfacts"
 	"testudo/internal/api/functions"
 	"testudo/internal/cluster/transport/member"
-	"testudo/internal/feature/hostcopy"
+	"testudo/internal/feature/hostfactsync"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -53,7 +53,7 @@ func (db *database) platformOf(ctx context.Context, id agent.ID) (platform strin
 	return platform
 }
 
-func (db *database) ownHosts() hostcopy.Source {
+func (db *database) ownHosts() hostfactsync.Source {
 	if db.hosts == nil {
 		return nil
 	}
@@ -62,7 +62,7 @@ func (db *database) ownHosts() hostcopy.Source {
 
 // masterHosts copies the facts of all nodes' agents to the master, which answers questions about the fleet.
 func (s *roleRunner) masterHosts(_ context.Context, r *role) (rolePart, error) {
-	end := hostcopy.NewMaster(hostcopy.MasterConfig{
+	end := hostfactsync.NewMaster(hostfactsync.MasterConfig{
 		Cluster:  r.master.cluster,
 		Own:      s.db.ownHosts(),
 		Scanning: &s.scanning,
@@ -84,7 +84,7 @@ func (s *roleRunner) masterHosts(_ context.Context, r *role) (rolePart, error) {
 	}, nil
 }
 
-// holderOf implements hostcopy.MasterConfig.Holder with the hash of the agent's key.
+// holderOf implements hostfactsync.MasterConfig.Holder with the hash of the agent's key.
 func (s *roleRunner) holderOf(id agent.ID) uint64 {
 	if s.db.store != nil {
 		_, hash, _ := s.db.store.Registration(id)
@@ -100,6 +100,6 @@ func (s *roleRunner) holderOf(id agent.ID) uint64 {
 
 // workerHosts gives the master the facts of this node's agents.
 func (s *roleRunner) workerHosts(context.Context, *role) (rolePart, error) {
-	end := hostcopy.Worker{Name: s.cfg.Cluster.NodeName, Own: s.db.ownHosts()}
+	end := hostfactsync.Worker{Name: s.cfg.Cluster.NodeName, Own: s.db.ownHosts()}
 	return rolePart{exchanges: []member.Exchange{end}, functions: []functions.Part{s.fleet(end)}}, nil
 }

@@ -8,8 +8,8 @@ import (
 
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/api/access/auth"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/web/httpapi"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/api/webui"
@@ -27,8 +27,8 @@ func reportAPILogs(b *base, err error) {
 // httpAPI serves the HTTP API and the web UI.
 type httpAPI struct {
 	service
-	server *httpapi.Server      // nil if the node doesn't serve the API
-	alerts *alertsearch.Service // never nil, because the local socket uses it too
+	server *httpapi.Server    // nil if the node doesn't serve the API
+	alerts *searchapi.Service // never nil, because the local socket uses it too
 }
 
 // newHTTPAPI opens the port of the HTTP API.
@@ -38,7 +38,7 @@ func newHTTPAPI(
 ) *httpAPI {
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
-	alerts := alertapi.NewCluster(alertapi.ClusterConfig{
+	alerts := alertsearch.NewCluster(alertsearch.ClusterConfig{
 		Node:        name,
 		Calls:       calls,
 		Alone:       !cfg.DistributedAPI && !b.isAlone(),
@@ -46,7 +46,7 @@ func newHTTPAPI(
 		Indexer:     searches.indexed,
 		Bucket:      searches.bucket,
 	})
-	s.alerts = alertsearch.New(alerts)
+	s.alerts = searchapi.New(alerts)
 	if !audit.allowsAPI {
 		return s
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"testudo/internal/api/functions"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/retentiondelay"
@@ -27,13 +27,13 @@ func (s *roleRunner) masterInbox(_ context.Context, r *role) (rolePart, error) {
 			return retentiondelay.DaysInForce(s.current(), false)
 		},
 		OldestAlert: func(ctx context.Context) time.Time {
-			everywhere := alertapi.ClusterConfig{
+			everywhere := alertsearch.ClusterConfig{
 				Node:    s.cfg.Cluster.NodeName,
 				Calls:   r.requests,
 				Indexer: f.indexed,
 				Bucket:  f.bucket,
 			}
-			return alertapi.NewCluster(everywhere).OldestAlert(ctx)
+			return alertsearch.NewCluster(everywhere).OldestAlert(ctx)
 		},
 	})
 	f.alerts.UseInbox(end)

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/jsontext"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -105,7 +105,7 @@ func newSyslog(b *base, events events) (*syslogPorts, error) {
 }
 
 // use switches to the ports of cfg. An unchanged port keeps its connections.
-func (s *syslogPorts) use(b *base, cfg *config.Config, gate *proxy.Gate, events events) error {
+func (s *syslogPorts) use(b *base, cfg *config.Config, gate *realip.Gate, events events) error {
 	sections := cfg.Remote.Syslog
 	if len(sections) > 0 && len(cfg.Remote.Allowed) == 0 {
 		b.taskLog("Syslog").Error(syslogport.ErrNobodyAllowed.Error())

@@ -32,9 +32,9 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/node/statusview"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
 )
@@ -69,7 +69,7 @@ func NewRegistry(name, role string) *status.Registry {
 		alertwriter.Metrics, alertindex.Metrics, daily.Metrics, agentless.Metrics,
 		agentdb.Metrics, wdb.Metrics, agentstatus.Metrics, reconcile.Metrics, groups.Metrics,
 		registrar.Metrics, enrolport.Metrics, httpapi.Metrics,
-		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, proxy.Metrics, dropped.Metrics,
+		replica.Metrics, masterport.Metrics, haproxy.Metrics, localfile.Metrics, realip.Metrics, droppedinput.Metrics,
 	)
 	r.Set(nodeInfo, 1, name, role)
 	return r

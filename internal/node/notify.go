@@ -15,7 +15,7 @@ import (
 	"testudo/internal/analysis/notify/mail"
 	"testudo/internal/analysis/notify/socketout"
 	"testudo/internal/analysis/notify/syslogout"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/wazuhversion"
@@ -50,7 +50,7 @@ type notifications struct {
 	service
 	b          *base
 	pool       forward.Pool
-	bucket     *alertapi.Bucket
+	bucket     *alertsearch.Bucket
 	backlog    func() time.Duration        // of the analysis
 	daemons    map[config.Service]*service // the parts that answer for the notifiers with destinations
 	unreadable []string                    // the errors of the credential files that the destinations lack
@@ -59,7 +59,7 @@ type notifications struct {
 
 // newNotifications builds the delivery to the destinations in ossec.conf. It reads the alert
 // files, so it also works with an external analysis engine.
-func newNotifications(b *base, bucket *alertapi.Bucket, backlog func() time.Duration) (*notifications, error) {
+func newNotifications(b *base, bucket *alertsearch.Bucket, backlog func() time.Duration) (*notifications, error) {
 	s := &notifications{b: b, bucket: bucket, backlog: backlog, daemons: map[config.Service]*service{}}
 	s.newParts(b, "sockets of the notifiers")
 	s.run("alerts to destinations", s.pool.Run)

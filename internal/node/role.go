@@ -15,8 +15,8 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/feature/dailybackup"
@@ -61,7 +61,7 @@ type role struct {
 	nodeNames   func(context.Context) ([]string, error) // returns the names of the master and the connected workers
 	view        *clusterview.Service
 	section     func() *config.Cluster
-	reportDrops func(context.Context, drops.Report) error
+	reportDrops func(context.Context, agentdrops.Report) error
 
 	life    context.Context // ends when the role stops taking calls
 	end     context.CancelFunc
@@ -143,7 +143,7 @@ type roleServices struct {
 	isReady      func() bool                                      // see instance.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway
 	agentPort    balance.Node                                     // drains this node and counts its agents
-	sampleAgents drops.Sampler                                    // asks this node's agents for their settings
+	sampleAgents agentdrops.Sampler                               // asks this node's agents for their settings
 	askListener  func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
 	relays       func(response.Command) bool                      // see workerguard.Config
 	submit       func(ctx context.Context, event []byte) error    // passes an event to the analysis

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/functions"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/alertcoverage"
@@ -38,15 +38,15 @@ func descriptionOf(set *ruleset.Ruleset, id int) string {
 
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
-func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis func() *analyser.Service) {
+func (s *apiFunctions) addAlertStore(b *base, agents alertsearch.Agents, analysis func() *analyser.Service) {
 	analyses := b.plan.Embeds(config.AnalysisService)
 	pacer := &b.pacer
 	if analyses {
 		pacer.Analysis = func() time.Duration { return analysis().Worked() }
 	}
-	s.bucket = alertapi.NewBucket()
+	s.bucket = alertsearch.NewBucket()
 	s.onClose(s.bucket.Close)
-	s.alerts = alertapi.NewStore(alertapi.StoreConfig{
+	s.alerts = alertsearch.NewStore(alertsearch.StoreConfig{
 		Home:     b.cfg.Home,
 		Node:     b.cfg.Cluster.NodeName,
 		Agents:   agents,
@@ -83,7 +83,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertapi.Agents, analysis f
 	}
 
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it
-	s.indexed = alertapi.NewIndexer(alertapi.IndexerConfig{
+	s.indexed = alertsearch.NewIndexer(alertsearch.IndexerConfig{
 		Settings: func() *config.Indexer { return &b.current().Indexer }, Store: s.alerts, Cluster: b.cfg.Cluster.Name, Host: host,
 	})
 	s.onClose(s.indexed.Close)
@@ -113,9 +113,9 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 			s.log.Warn("Can't record this worker's promotion, so answers may not say which changes it has cost.", "error", err)
 		}
 	}
-	search := alertapi.Functions{
+	search := alertsearch.Functions{
 		Store:  s.functions.alerts,
-		Nodes:  func() []alertapi.Node { return alertNodes(m.cluster) },
+		Nodes:  func() []alertsearch.Node { return alertNodes(m.cluster) },
 		Losses: m.coverage.Losses,
 		Saved:  m.coverage.Saved,
 	}
@@ -132,16 +132,16 @@ func (s *roleRunner) workerSearch(_ context.Context, r *role) (rolePart, error) 
 	return rolePart{
 		exchanges: []member.Exchange{r.worker.coverage},
 		commands:  []command{leftToMaster(alertcoverage.Command)},
-		functions: []functions.Part{alertapi.Functions{Store: s.functions.alerts}},
+		functions: []functions.Part{alertsearch.Functions{Store: s.functions.alerts}},
 	}, nil
 }
 
 // alertNodes returns the nodes that a search for alerts must cover.
-func alertNodes(c *fanout.Cluster) []alertapi.Node {
-	nodes := []alertapi.Node{{Name: c.Self, Connected: true, Testudo: true}}
+func alertNodes(c *fanout.Cluster) []alertsearch.Node {
+	nodes := []alertsearch.Node{{Name: c.Self, Connected: true, Testudo: true}}
 	for _, name := range c.Names()[1:] {
 		s := c.Session(name)
-		nodes = append(nodes, alertapi.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
+		nodes = append(nodes, alertsearch.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
 	}
 	return nodes
 }

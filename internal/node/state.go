@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
@@ -96,7 +96,7 @@ func (n *instance) analysisBacklog() time.Duration {
 }
 
 // alertSearch returns the search in the alerts of all nodes.
-func (n *instance) alertSearch() *alertsearch.Service { return n.http.alerts }
+func (n *instance) alertSearch() *searchapi.Service { return n.http.alerts }
 
 // receivedEvents returns how many events the embedded analysis has received.
 func (n *instance) receivedEvents() uint64 { return n.analysis.analyser.Statistics().Received }

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
 )
 
@@ -68,7 +68,7 @@ func (r remover) remove(name string) (err error) {
 	case !info.IsDir() || !agent.IsGroupDirectory(name):
 		return ErrNotFound
 	}
-	removal.Announce(r.home, at)
+	deletemark.Announce(r.home, at)
 	aside, err := r.setAside(at)
 	if err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/statefile"
 )
 
@@ -61,7 +61,7 @@ func (w *worker) makeMonth(month string) error {
 	year := path.Dir(month)
 	for _, name := range []string{path.Dir(year), year, month} {
 		dir := w.path(name)
-		err := owned.Mkdir(dir, directoryMode)
+		err := fileowner.Mkdir(dir, directoryMode)
 		if err == nil {
 			err = os.Chmod(dir, directoryMode) // override the umask
 		}
@@ -168,7 +168,7 @@ func (w *worker) removePart(d *day, p part) error {
 		if err := w.remove(d.Current); err != nil {
 			return err
 		}
-		_ = owned.WriteFile(w.path(d.name(d.date, p.number+1)), nil, fileMode) // without it, the node uses the deleted name again
+		_ = fileowner.WriteFile(w.path(d.name(d.date, p.number+1)), nil, fileMode) // without it, the node uses the deleted name again
 	}
 	for _, suffix := range p.suffixes() {
 		if err := w.remove(d.name(d.date, p.number) + suffix); err != nil {

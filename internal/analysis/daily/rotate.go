@@ -11,10 +11,10 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 const (
@@ -140,7 +140,7 @@ func (w *worker) makeRoom(s series, date time.Time) (name string, err error) {
 
 // createLog creates an empty log, because the API reports a missing one as an error.
 func (w *worker) createLog(name string) error {
-	file, err := owned.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
+	file, err := fileowner.OpenFile(w.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, logMode)
 	if errors.Is(err, fs.ErrExist) {
 		return nil // another daemon has already created it
 	} else if err != nil {

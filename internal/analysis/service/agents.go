@@ -7,7 +7,7 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -22,7 +22,7 @@ func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int,
 		return nil, false, errNoDatabase
 	}
 	request := fmt.Sprintf("global get-agents-by-connection-status %d active %s %d", last, s.c.NodeName, limit)
-	rows, more, err := enrich.Rows[struct{ ID int }](ctx, s.c.Database, request)
+	rows, more, err := agentlabels.Rows[struct{ ID int }](ctx, s.c.Database, request)
 	for _, row := range rows {
 		ids = append(ids, row.ID)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/installation/config"
 	"testudo/internal/testkit/recording"
@@ -83,7 +83,7 @@ func TestService_LiveRecording(t *testing.T) {
 	for _, l := range c.Settings.Labels {
 		own = append(own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
-	c.Database, c.Labels = known, enrich.NewLabelCache(known, enrich.LabelOptions{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
+	c.Database, c.Labels = known, agentlabels.NewLabelCache(known, agentlabels.LabelOptions{Own: own, MaxAge: c.Settings.Options.LabelCacheAge})
 	c.Techniques = mitre.BuiltIn()
 	c.Settings.Options.EventThreads = 1 // one worker keeps the output in input order
 	s, stop := start(t, c)

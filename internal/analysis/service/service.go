@@ -20,9 +20,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/alertindex"
-	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/input/source"
@@ -34,7 +34,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -120,7 +120,7 @@ type Config struct {
 }
 
 // Database answers requests in the wazuh-db protocol.
-type Database = enrich.Database
+type Database = agentlabels.Database
 
 // Service analyses the events that a node receives.
 type Service struct {
@@ -141,7 +141,7 @@ type Service struct {
 	sources   *source.Table
 	cluster   clusterCounter
 	limit     *limiter
-	dropped   *dropped.Log
+	dropped   *droppedinput.Log
 	gaveUpLog logging.Recurring
 	gaveUp    atomic.Uint64 // see Statistics.GaveUp
 
@@ -186,7 +186,7 @@ func New(c Config) (*Service, error) {
 	}
 	s.settings.Store(c.Settings)
 	s.log = s.log.With(logging.Tag("Analysis"))
-	s.dropped = dropped.New(s.log, c.Metrics)
+	s.dropped = droppedinput.New(s.log, c.Metrics)
 	var err error
 	if s.host, err = os.Hostname(); err != nil {
 		return nil, fmt.Errorf("get the host name: %w", err)

@@ -17,8 +17,8 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
@@ -196,10 +196,10 @@ func (s *Spool) reportDamage() {
 // create writes a new file in the spool's directory, and returns it open. The file gets its
 // name only once it is complete.
 func (s *Spool) create(name string, fill func(*os.File) error) (*os.File, error) {
-	if err := owned.MkdirAll(s.dir, 0o750); err != nil {
+	if err := fileowner.MkdirAll(s.dir, 0o750); err != nil {
 		return nil, err
 	}
-	file, err := owned.CreateTemp(s.dir, "*"+temporarySuffix)
+	file, err := fileowner.CreateTemp(s.dir, "*"+temporarySuffix)
 	if err != nil {
 		return nil, err
 	}

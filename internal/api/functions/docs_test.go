@@ -9,7 +9,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/agentapi"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
@@ -73,7 +73,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		rulesetapi.New(rulesetapi.Config{}),
 		auth.New(auth.Config{}),
 		clusterview.New(clusterview.Config{}),
-		alertapi.Functions{},
+		alertsearch.Functions{},
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
 		new(inbox.Store),

@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // alertPage is the data of alert.html.
 type alertPage struct {
 	List    *alertList
 	Pace    pace
-	Alert   *alertapi.Alert
+	Alert   *alertsearch.Alert
 	Related []*timeline // nil in a live update, unless that continues a search
 
 	// IsUpdate marks a live update, which leaves out the alert. The fields below are then empty.
@@ -59,14 +59,14 @@ func (h *Handler) alert(r *request) (content, error) {
 }
 
 // findAlert returns the alert that the request's path names.
-func (h *Handler) findAlert(r *request) (*alertapi.Alert, error) {
+func (h *Handler) findAlert(r *request) (*alertsearch.Alert, error) {
 	node := r.PathValue("node")
-	at, err := alertapi.ParsePosition(r.PathValue("position"))
+	at, err := alertsearch.ParsePosition(r.PathValue("position"))
 	if err != nil {
 		return nil, errNoAlert
 	}
 	switch a, err := h.cfg.Alerts.Alert(r.Context(), r.searcher(), node, at); {
-	case errors.Is(err, alertapi.ErrNoAlert):
+	case errors.Is(err, alertsearch.ErrNoAlert):
 		return nil, errNoAlert
 	case err != nil:
 		return nil, &problem{http.StatusServiceUnavailable, "This alert is on " + node + ", which can’t show it at present.", err.Error()}
@@ -108,9 +108,9 @@ func (h *Handler) searchAround(r *request, f *alertFilter, p *alertPage) error {
 		}
 	}
 	var wg sync.WaitGroup
-	results := make([]*alertapi.Result, len(p.Related))
+	results := make([]*alertsearch.Result, len(p.Related))
 	errs := make([]error, len(p.Related))
-	find := func(ctx context.Context, around alertapi.Query) (*alertapi.Result, error) {
+	find := func(ctx context.Context, around alertsearch.Query) (*alertsearch.Result, error) {
 		around.Now = q.Now
 		return h.cfg.Alerts.Search(ctx, r.searcher(), around)
 	}
@@ -185,13 +185,13 @@ func (p *alertPage) MoreFields() int {
 }
 
 // SigmaFacts returns the attributes of the alert's Sigma rule that the header doesn't show.
-func (p *alertPage) SigmaFacts() (facts []alertapi.Field) {
+func (p *alertPage) SigmaFacts() (facts []alertsearch.Field) {
 	titles := map[string]string{"id": "UUID", "level": "Level", "status": "Status", "description": "Description", "tags": "Tags", "falsepositives": "False positives"}
 	for _, f := range p.Alert.Sigma {
 		if last := len(facts) - 1; last >= 0 && facts[last].Name == titles[f.Name] {
 			facts[last].Value += " · " + f.Value
 		} else if titles[f.Name] != "" {
-			facts = append(facts, alertapi.Field{Name: titles[f.Name], Value: f.Value})
+			facts = append(facts, alertsearch.Field{Name: titles[f.Name], Value: f.Value})
 		}
 	}
 	return facts

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // barChart is the data of the template "alert-chart".
@@ -56,7 +56,7 @@ func (l *alertList) Chart() *barChart {
 }
 
 // GroupChart returns the SVG path of a group's small chart, which has its own scale.
-func (*alertList) GroupChart(g *alertapi.Group) string {
+func (*alertList) GroupChart(g *alertsearch.Group) string {
 	const pitch, height = 4, 18
 	var path strings.Builder
 	most := slices.Max(g.Bars[:])

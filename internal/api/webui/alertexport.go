@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/safecsv"
 	"testudo/internal/platform/terminal"
 )
@@ -25,7 +25,7 @@ const (
 // exportFormat writes a file of alerts. Write errors stay in the bufio.Writer.
 type exportFormat struct {
 	contentType, head string
-	alert             func(*bufio.Writer, *alertapi.Row)
+	alert             func(*bufio.Writer, *alertsearch.Row)
 	warning           func(*bufio.Writer, string)
 }
 
@@ -33,12 +33,12 @@ var exportFormats = map[string]exportFormat{
 	"csv": {
 		// Excel reads a file as UTF-8 only if it begins with a byte order mark.
 		csvType, "\ufefftime,level,rule,agent_id,node," + strings.Join(csvFields, ",") + ",json\n",
-		func(w *bufio.Writer, a *alertapi.Row) { safecsv.WriteRow(w, csvCells(a)) },
+		func(w *bufio.Writer, a *alertsearch.Row) { safecsv.WriteRow(w, csvCells(a)) },
 		func(w *bufio.Writer, text string) { safecsv.WriteRow(w, []string{text}) },
 	},
 	"jsonl": {
 		"application/x-ndjson", "",
-		func(w *bufio.Writer, a *alertapi.Row) { _, _ = w.WriteString(terminal.Escape(a.JSON) + "\n") },
+		func(w *bufio.Writer, a *alertsearch.Row) { _, _ = w.WriteString(terminal.Escape(a.JSON) + "\n") },
 		func(w *bufio.Writer, text string) {
 			line := must(json.Marshal(map[string]string{"error": text}))
 			_, _ = w.WriteString(terminal.Escape(string(line)) + "\n")
@@ -77,7 +77,7 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 		return content{}, badFilter("The format must be csv or jsonl.")
 	}
 	e.query.Rows, e.query.JSON = exportRows, true
-	e.search = func(q alertapi.Query) (*alertapi.Result, error) {
+	e.search = func(q alertsearch.Query) (*alertsearch.Result, error) {
 		return h.cfg.Alerts.Finish(r.Context(), r.searcher(), q, nil)
 	}
 	name := exportName(e.noun + "s")
@@ -91,8 +91,8 @@ func (h *Handler) exportAlerts(r *request) (content, error) {
 type export struct {
 	format      exportFormat
 	noun        string
-	query       alertapi.Query
-	search      func(alertapi.Query) (*alertapi.Result, error)
+	query       alertsearch.Query
+	search      func(alertsearch.Query) (*alertsearch.Result, error)
 	acceptsGaps bool
 	gaps        []string
 }
@@ -138,7 +138,7 @@ func (e *export) send(w http.ResponseWriter, name string) error {
 }
 
 // next returns the next page of alerts. It fails at a gap that the user hasn't accepted.
-func (e *export) next() (*alertapi.Result, error) {
+func (e *export) next() (*alertsearch.Result, error) {
 	page, err := e.search(e.query)
 	if err != nil {
 		return nil, err
@@ -163,7 +163,7 @@ func (e *export) next() (*alertapi.Result, error) {
 // csvFields are the columns that are taken from an alert's JSON, named as in a query.
 var csvFields = []string{"agent.name", "rule.description", "mitre", "srcip", "user", "location", "full_log"}
 
-func csvCells(a *alertapi.Row) []string {
+func csvCells(a *alertsearch.Row) []string {
 	cells := []string{
 		a.Time.UTC().Format("2006-01-02T15:04:05.000Z"),
 		strconv.Itoa(a.Level),

@@ -10,11 +10,11 @@ import (
 	"testing"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 func TestCSVCells_KeepText(t *testing.T) {
-	cells := csvCells(&alertapi.Row{JSON: `{"full_log":"a;=1\n@b;\"+c; -d"}`})
+	cells := csvCells(&alertsearch.Row{JSON: `{"full_log":"a;=1\n@b;\"+c; -d"}`})
 	if got, want := cells[len(cells)-2:], []string{"a;'=1\n'@b;\"'+c; -d", `{"full_log":"a\u003b=1\n@b\u003b\"+c\u003b -d"}`}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -34,13 +34,13 @@ func TestExportsAreBounded(t *testing.T) {
 func TestExport_NodeFailsHalfway(t *testing.T) {
 	const gap = `{"error":"INCOMPLETE: The alerts of b are missing. It left."}` + "\n"
 	const note = `{"error":"INCOMPLETE: Some alerts may be missing. From the indexer."}` + "\n"
-	pages := map[string]*alertapi.Result{
-		"":  {Rows: []alertapi.Row{{JSON: "1"}}, Older: "2"},
-		"2": {Rows: []alertapi.Row{{JSON: "2"}}, Older: "3", Gaps: []alertapi.Gap{{Node: "b", Reason: "It left."}}},
-		"3": {Rows: []alertapi.Row{{JSON: "3"}}, Notes: []string{"From the indexer."}},
+	pages := map[string]*alertsearch.Result{
+		"":  {Rows: []alertsearch.Row{{JSON: "1"}}, Older: "2"},
+		"2": {Rows: []alertsearch.Row{{JSON: "2"}}, Older: "3", Gaps: []alertsearch.Gap{{Node: "b", Reason: "It left."}}},
+		"3": {Rows: []alertsearch.Row{{JSON: "3"}}, Notes: []string{"From the indexer."}},
 	}
 	for acceptsGaps, want := range map[bool]string{true: "1\n2\n3\n" + gap + note, false: "1\n" + gap + `{"error":"INCOMPLETE: The export broke off here."}` + "\n"} {
-		e := &export{format: exportFormats["jsonl"], noun: "alert", acceptsGaps: acceptsGaps, search: func(q alertapi.Query) (*alertapi.Result, error) { return pages[q.Cursor], nil }}
+		e := &export{format: exportFormats["jsonl"], noun: "alert", acceptsGaps: acceptsGaps, search: func(q alertsearch.Query) (*alertsearch.Result, error) { return pages[q.Cursor], nil }}
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if err := e.send(w, "a.jsonl"); err != nil {
 				t.Error(err)
@@ -63,7 +63,7 @@ func TestExport_EscapesControlCharacters(t *testing.T) {
 	for name, format := range exportFormats {
 		var file strings.Builder
 		w := bufio.NewWriter(&file)
-		format.alert(w, &alertapi.Row{JSON: "{\"full_log\":\"\\u001b\u009b\u202e\"}"})
+		format.alert(w, &alertsearch.Row{JSON: "{\"full_log\":\"\\u001b\u009b\u202e\"}"})
 		format.warning(w, "\x1b\u009b")
 		w.Flush()
 		if strings.ContainsAny(file.String(), "\x1b\u009b\u202e") || !strings.Contains(file.String(), `\u001b\u009b\u202e`) {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -45,7 +45,7 @@ type alertFilter struct {
 	Mistake   *mistake // if not nil, the filter can't be searched for
 	LostPlace bool     // the address had an invalid cursor, so the list starts again
 
-	cursor      string     // from alertapi.Result.Older; empty on the first page
+	cursor      string     // from alertsearch.Result.Older; empty on the first page
 	now         time.Time  // continues the search that began then; may be zero
 	isCancelled bool       // the search isn't repeated
 	values      url.Values // the parameters that links pass on
@@ -68,7 +68,7 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	}
 	level := get("level")
 	if level == "" && f.Text != "" && get("query")+get("q") == "" { // like a click on a value, a shorthand narrows the default view
-		level = strconv.Itoa(alertapi.Medium)
+		level = strconv.Itoa(alertsearch.Medium)
 	}
 	if f.cursor != "" {
 		f.View = listView
@@ -104,7 +104,7 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	case !fits(f.Here(), f.limit):
 		return nil, badFilter("Together, the filters are too long.")
 	}
-	if (&alertapi.Query{Cursor: f.cursor}).Validate() != nil {
+	if (&alertsearch.Query{Cursor: f.cursor}).Validate() != nil {
 		f.cursor, f.LostPlace = "", true
 	}
 	f.Mistake = f.findMistake()
@@ -116,7 +116,7 @@ func (f *alertFilter) automaticLevel() int {
 	if f.Text != "" || f.Archives {
 		return 0
 	}
-	return alertapi.Medium
+	return alertsearch.Medium
 }
 
 // shorthands translates the parameters that stand for one condition each.
@@ -146,10 +146,10 @@ func (f *alertFilter) findMistake() *mistake {
 	}
 	for _, c := range []struct {
 		parameter string
-		query     alertapi.Query
+		query     alertsearch.Query
 	}{
-		{"since", alertapi.Query{Since: f.Since}},
-		{"until", alertapi.Query{Since: f.Since, Until: f.Until, Now: f.now}},
+		{"since", alertsearch.Query{Since: f.Since}},
+		{"until", alertsearch.Query{Since: f.Since, Until: f.Until, Now: f.now}},
 		{"field", f.query()},
 	} {
 		if err := c.query.Validate(); err != nil {
@@ -160,12 +160,12 @@ func (f *alertFilter) findMistake() *mistake {
 }
 
 // selection returns a Query that selects the filter's alerts, and asks nothing about them.
-func (f *alertFilter) selection() alertapi.Query {
-	return alertapi.Query{Text: f.Text, Level: f.Level, State: f.State, Archives: f.Archives, Since: f.Since, Until: f.Until, Now: f.now}
+func (f *alertFilter) selection() alertsearch.Query {
+	return alertsearch.Query{Text: f.Text, Level: f.Level, State: f.State, Archives: f.Archives, Since: f.Since, Until: f.Until, Now: f.now}
 }
 
 // query returns the Query for the filter's view.
-func (f *alertFilter) query() alertapi.Query {
+func (f *alertFilter) query() alertsearch.Query {
 	q := f.selection()
 	q.Bars = chartBars
 	switch {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 func filterOf(t *testing.T, query string) *alertFilter {
@@ -88,7 +88,7 @@ func TestAddressOfAlertsIsBounded(t *testing.T) {
 			t.Errorf("%s: the address is accepted", name)
 		}
 	}
-	value := strings.Repeat("/", alertapi.MaxText)
+	value := strings.Repeat("/", alertsearch.MaxText)
 	f := filterOf(t, "only=data.a="+value+"&only=data.b="+value)
 	if got := f.FieldChoice("data.c", value); string(got) != value || f.More() != "" {
 		t.Error("the view offers a link that is too long to be opened")
@@ -108,7 +108,7 @@ func TestPace(t *testing.T) {
 		{"until=2001-05-14", time.Millisecond, 0},
 		{"before=1~20260514-0-0~a", time.Millisecond, 0},
 	} {
-		p := newPace(alertsPath, &alertList{Filter: filterOf(t, c.query), Result: &alertapi.Result{Done: true, Took: c.took}})
+		p := newPace(alertsPath, &alertList{Filter: filterOf(t, c.query), Result: &alertsearch.Result{Done: true, Took: c.took}})
 		if p.Wait != c.want || (p.Next == "") != (c.want == 0) || strings.Contains(p.Next, "now=") {
 			t.Errorf("%q, which took %v, goes on with %+v", c.query, c.took, p)
 		}
@@ -118,7 +118,7 @@ func TestPace(t *testing.T) {
 func TestSlowSearchesAreBounded(t *testing.T) {
 	var s slowSearches
 	for i := range 2 * maxShared {
-		s.note(number(i), &alertapi.Result{Now: time.Now()})
+		s.note(number(i), &alertsearch.Result{Now: time.Now()})
 	}
 	if len(s.byKey) != maxShared {
 		t.Errorf("%d searches are remembered", len(s.byKey))

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lazyregexp"
 )
@@ -56,10 +56,10 @@ func (f *alertFilter) at(path string, changes ...string) string {
 }
 
 // Open returns the URL of an alert, with this view beside it.
-func (f *alertFilter) Open(a *alertapi.Row) string { return f.at(alertsPath + "/" + alertPlace(a)) }
+func (f *alertFilter) Open(a *alertsearch.Row) string { return f.at(alertsPath + "/" + alertPlace(a)) }
 
 // alertPlace returns the two segments of a path that identify an alert.
-func alertPlace(a *alertapi.Row) string {
+func alertPlace(a *alertsearch.Row) string {
 	return url.PathEscape(a.Node) + "/" + url.PathEscape(a.Reference().String())
 }
 
@@ -127,7 +127,7 @@ func ruleCondition(id int) string {
 }
 
 // agentCondition selects the alerts of the same agent. Nodes and devices share an ID, and differ by name.
-func agentCondition(a *alertapi.Row) string {
+func agentCondition(a *alertsearch.Row) string {
 	id := alertquery.Term(alertquery.AgentID, a.Agent.String())
 	if a.Agent != agent.Manager || a.AgentName == "" {
 		return id
@@ -148,7 +148,7 @@ func (f *alertFilter) choice(text, subject, condition string) template.HTML {
 }
 
 // RuleChoice returns the choice of an alert's rule.
-func (f *alertFilter) RuleChoice(a *alertapi.Row) template.HTML {
+func (f *alertFilter) RuleChoice(a *alertsearch.Row) template.HTML {
 	if a.Rule == 0 {
 		return f.choice("None", "events that matched no rule", ruleCondition(0))
 	}
@@ -156,13 +156,13 @@ func (f *alertFilter) RuleChoice(a *alertapi.Row) template.HTML {
 }
 
 // AgentChoice returns the choice of an alert's agent.
-func (f *alertFilter) AgentChoice(a *alertapi.Row) template.HTML {
+func (f *alertFilter) AgentChoice(a *alertsearch.Row) template.HTML {
 	return f.choice(agentName(a), "agent "+agentName(a), agentCondition(a))
 }
 
 // FieldChoice returns the choice of a field's value, or only the value if it can't be searched for.
 func (f *alertFilter) FieldChoice(field, value string) template.HTML {
-	if len(value) > alertapi.MaxText {
+	if len(value) > alertsearch.MaxText {
 		return template.HTML(template.HTMLEscapeString(value)) //nolint:gosec // it is escaped
 	}
 	text := value
@@ -184,7 +184,7 @@ func (f *alertFilter) PartsOfWords() string {
 		}
 		return text
 	})
-	if word, _ := alertsearch.WhyEmpty(f.Text); word == "" || wider == f.Text {
+	if word, _ := searchapi.WhyEmpty(f.Text); word == "" || wider == f.Text {
 		return ""
 	}
 	return f.With("query", wider)
@@ -192,6 +192,6 @@ func (f *alertFilter) PartsOfWords() string {
 
 // FieldNote returns advice about the query's fields for a search without matches, or "".
 func (f *alertFilter) FieldNote() string {
-	_, note := alertsearch.WhyEmpty(f.Text)
+	_, note := searchapi.WhyEmpty(f.Text)
 	return note
 }

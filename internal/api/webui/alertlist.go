@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // alertsInBrief is the number of rows in the short list that other views embed.
@@ -18,20 +18,20 @@ const alertsInBrief = 5
 // alertList is the result of a search, ready for the templates in parts/alerts.html. Other
 // requests share its Result.
 type alertList struct {
-	*alertapi.Result
+	*alertsearch.Result
 	Filter *alertFilter
 
 	// These select the optional columns of the table.
 	ShowAgent, ShowRuleAndGroups bool
 
-	Brief  bool          // a short list embedded in another view, without hints
-	Opened *alertapi.Row // the alert that is shown beside the list; may be nil
-	Form   *inboxForm    // changes the list's groups; may be nil
+	Brief  bool             // a short list embedded in another view, without hints
+	Opened *alertsearch.Row // the alert that is shown beside the list; may be nil
+	Form   *inboxForm       // changes the list's groups; may be nil
 }
 
 // findAlerts searches the alerts of the agents that the user may read. It returns after about
 // a second, even if the search isn't done.
-func (h *Handler) findAlerts(r *request, f *alertFilter, q alertapi.Query) (*alertList, error) {
+func (h *Handler) findAlerts(r *request, f *alertFilter, q alertsearch.Query) (*alertList, error) {
 	found, err := h.cfg.Alerts.Search(r.Context(), r.searcher(), q)
 	if err != nil {
 		return nil, err
@@ -39,8 +39,8 @@ func (h *Handler) findAlerts(r *request, f *alertFilter, q alertapi.Query) (*ale
 	return &alertList{Result: found, Filter: f}, nil
 }
 
-func (r *request) searcher() alertapi.User {
-	return alertapi.User{Name: r.who.User, Permissions: r.who.Permissions}
+func (r *request) searcher() alertsearch.User {
+	return alertsearch.User{Name: r.who.User, Permissions: r.who.Permissions}
 }
 
 // briefAlerts returns the newest few alerts that the parameters of the view Alerts select, of any
@@ -76,7 +76,7 @@ type slowSearch struct {
 	isDone         bool
 }
 
-// began returns the alertapi.Query.Now for a search; it is zero if the search is to start anew.
+// began returns the alertsearch.Query.Now for a search; it is zero if the search is to start anew.
 func (s *slowSearches) began(key string) time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +84,7 @@ func (s *slowSearches) began(key string) time.Time {
 	return s.byKey[key].began
 }
 
-func (s *slowSearches) note(key string, found *alertapi.Result) {
+func (s *slowSearches) note(key string, found *alertsearch.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.byKey == nil {
@@ -104,7 +104,7 @@ func (h *Handler) highAlerts(r *request) *alertList {
 	if r.who.Stale || h.cfg.Alerts == nil || !r.who.Permissions.AllowsAny(agentRead) {
 		return nil
 	}
-	list, err := h.briefAlerts(r, url.Values{"level": {strconv.Itoa(alertapi.High)}})
+	list, err := h.briefAlerts(r, url.Values{"level": {strconv.Itoa(alertsearch.High)}})
 	if err != nil {
 		h.logFailure(err)
 		return nil
@@ -147,11 +147,11 @@ func (l *alertList) Number(n int) string {
 
 // describeGaps says whose alerts or events are missing, and why. Nodes with the same reason share
 // a text.
-func describeGaps(gaps []alertapi.Gap, noun string) (texts []string) {
-	var kinds []alertapi.Gap
-	nodes := map[alertapi.Gap][]string{}
+func describeGaps(gaps []alertsearch.Gap, noun string) (texts []string) {
+	var kinds []alertsearch.Gap
+	nodes := map[alertsearch.Gap][]string{}
 	for _, g := range gaps {
-		kind := alertapi.Gap{Partial: g.Partial, Reason: g.Reason}
+		kind := alertsearch.Gap{Partial: g.Partial, Reason: g.Reason}
 		if nodes[kind] == nil {
 			kinds = append(kinds, kind)
 		}
@@ -181,6 +181,6 @@ func (l *alertList) IsBurst() bool {
 func (l *alertList) Lower() int { return l.AnyLevel.Total() - l.Counts.Total() }
 
 // IsOpened reports whether a is the alert beside the list.
-func (l *alertList) IsOpened(a *alertapi.Row) bool {
+func (l *alertList) IsOpened(a *alertsearch.Row) bool {
 	return l.Opened != nil && a.Node == l.Opened.Node && a.Position == l.Opened.Position
 }

@@ -3,7 +3,7 @@ package webui
 import (
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // A view is live if its search takes less than quickSearch. A slower search is repeated every
@@ -33,7 +33,7 @@ type pace struct {
 
 // newPace returns the pace of the view at path. The others are further searches that the view
 // shows; they have the same Now as the list.
-func newPace(path string, l *alertList, others ...*alertapi.Result) pace {
+func newPace(path string, l *alertList, others ...*alertsearch.Result) pace {
 	f, isDone, progress := l.Filter, l.Done, l.Progress
 	for _, other := range others {
 		isDone, progress = isDone && other.Done, min(progress, other.Progress)

@@ -5,7 +5,7 @@ import (
 	"html/template"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/agent"
 )
 
@@ -66,19 +66,19 @@ func (*alertsPage) CommonFields() []string {
 }
 
 // Members returns the URL of the list of a group's alerts, or "" if that is too long.
-func (l *alertList) Members(g *alertapi.Group) string {
+func (l *alertList) Members(g *alertsearch.Group) string {
 	return l.Filter.narrowed(listView, alertquery.All(ruleCondition(g.Rule), agentCondition(&g.Latest)))
 }
 
 // topTable holds the most frequent values of a field.
 type topTable struct {
-	alertapi.Top
+	alertsearch.Top
 	Title string
 	Rows  []topRow
 }
 
 type topRow struct {
-	alertapi.Value
+	alertsearch.Value
 	Choice template.HTML
 	Share  int // share of all matches, in percent
 }

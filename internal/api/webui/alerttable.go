@@ -7,14 +7,14 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // maxGroupsInRow bounds the groups that a row lists. An agent can have 128.
 const maxGroupsInRow = 5
 
 // alertTitle returns the alert's description, or "Rule N" if it has none.
-func alertTitle(a *alertapi.Row) string {
+func alertTitle(a *alertsearch.Row) string {
 	if a.Rule == 0 {
 		return cmp.Or(a.Description, "Event without a rule")
 	}
@@ -22,14 +22,14 @@ func alertTitle(a *alertapi.Row) string {
 }
 
 // agentName returns the name of an alert's agent, or else its ID.
-func agentName(a *alertapi.Row) string { return cmp.Or(a.AgentName, a.Agent.String()) }
+func agentName(a *alertsearch.Row) string { return cmp.Or(a.AgentName, a.Agent.String()) }
 
 // levelElement returns the HTML for a level, which reads like "12 High".
 func levelElement(level int) template.HTML {
 	class, word := "low", "Low"
-	if level >= alertapi.High {
+	if level >= alertsearch.High {
 		class, word = "high", "High"
-	} else if level >= alertapi.Medium {
+	} else if level >= alertsearch.Medium {
 		class, word = "medium", "Medium"
 	}
 	//nolint:gosec // a number and fixed words contain no markup

@@ -6,16 +6,16 @@ import (
 	"strings"
 	"testing"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 func TestRowsOfAlertsEscapeEveryText(t *testing.T) {
 	const hostile = `"'><script>`
 	f := filterOf(t, url.Values{"q": {hostile}, "before": {"1~20260514-0-0~" + hostile}}.Encode())
 	render := func(text string) string {
-		row := alertapi.Row{Node: text, Description: text, Author: text, Hint: text, AgentName: text, Groups: slices.Repeat([]string{text}, 128)}
-		list := &alertList{Filter: f, Result: &alertapi.Result{Rows: []alertapi.Row{row}}, ShowAgent: true, ShowRuleAndGroups: true}
-		return string(list.TableRows() + f.FieldChoice(text, text) + f.FieldChoice(text, strings.Repeat(text, alertapi.MaxText)))
+		row := alertsearch.Row{Node: text, Description: text, Author: text, Hint: text, AgentName: text, Groups: slices.Repeat([]string{text}, 128)}
+		list := &alertList{Filter: f, Result: &alertsearch.Result{Rows: []alertsearch.Row{row}}, ShowAgent: true, ShowRuleAndGroups: true}
+		return string(list.TableRows() + f.FieldChoice(text, text) + f.FieldChoice(text, strings.Repeat(text, alertsearch.MaxText)))
 	}
 	got, harmless := render(hostile), render("text")
 	for _, markup := range []string{`"`, "'", "<", ">"} {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
 )
@@ -96,9 +96,9 @@ func (h *Handler) olderOpen(r *request, l *alertList) *link {
 	if !r.isUpdate() {
 		return unknown
 	}
-	q := alertapi.Query{Text: f.Text, Level: f.Level, State: inbox.Open, Since: inbox.LookBack, Until: f.Since, Rows: 1}
+	q := alertsearch.Query{Text: f.Text, Level: f.Level, State: inbox.Open, Since: inbox.LookBack, Until: f.Since, Rows: 1}
 	key := fmt.Sprint(r.permissionsKey(), l.Inbox, q)
-	found, err := h.olderAlerts.get(r.Context(), key, func(ctx context.Context) (*alertapi.Result, error) {
+	found, err := h.olderAlerts.get(r.Context(), key, func(ctx context.Context) (*alertsearch.Result, error) {
 		ctx, cancel := context.WithTimeout(ctx, olderTime)
 		defer cancel()
 		return h.cfg.Alerts.Search(ctx, r.searcher(), q)
@@ -114,15 +114,15 @@ func (h *Handler) olderOpen(r *request, l *alertList) *link {
 
 // groupThread is the data of the template "inbox-thread": the group of an opened alert.
 type groupThread struct {
-	*alertList                 // of the group alone; nil after a failure
-	Group      *alertapi.Group // nil unless it has a Standing
+	*alertList                    // of the group alone; nil after a failure
+	Group      *alertsearch.Group // nil unless it has a Standing
 	History    inbox.History
 	Form       *inboxForm // nil if the user can't act
 	Failure    string
 }
 
 // threadOf returns the group of an alert within a view, whose period it widens to include the alert.
-func (h *Handler) threadOf(r *request, view *alertFilter, a *alertapi.Row) *groupThread {
+func (h *Handler) threadOf(r *request, view *alertFilter, a *alertsearch.Row) *groupThread {
 	t := new(groupThread)
 	var reply struct{ Data *inbox.History }
 	reply.Data = &t.History

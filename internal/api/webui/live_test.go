@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 func TestRequestLimit(t *testing.T) {
@@ -39,27 +39,27 @@ func TestListSaysWhatItLeavesOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := []alertapi.Row{{Time: time.Now().Add(time.Hour)}}
+	rows := []alertsearch.Row{{Time: time.Now().Add(time.Hour)}}
 	for _, c := range []struct {
-		result alertapi.Result
-		rows   []alertapi.Row
+		result alertsearch.Result
+		rows   []alertsearch.Row
 		want   []string
 	}{
-		{alertapi.Result{Counts: alertapi.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
+		{alertsearch.Result{Counts: alertsearch.Counts{Medium: 900}}, rows, []string{"900 alerts", "faster than this list updates"}},
 		{
-			alertapi.Result{Counts: alertapi.Counts{High: 1}, Gaps: []alertapi.Gap{{Node: "a", Partial: true}}, Notes: []string{"A note."}}, rows,
+			alertsearch.Result{Counts: alertsearch.Counts{High: 1}, Gaps: []alertsearch.Gap{{Node: "a", Partial: true}}, Notes: []string{"A note."}}, rows,
 			[]string{"At least 1 alert", "Some alerts of a are missing", "Some weren’t searched", "A note."},
 		},
 		{
-			alertapi.Result{Gaps: []alertapi.Gap{{Node: "a"}}}, nil,
+			alertsearch.Result{Gaps: []alertsearch.Gap{{Node: "a"}}}, nil,
 			[]string{"No alerts found", "among those that were searched"},
 		},
-		{alertapi.Result{Counts: alertapi.Counts{High: 1}, Top: []alertapi.Top{{Field: "user", Uncertain: 7}}}, nil, []string{"may be too low by 7"}},
-		{alertapi.Result{Gaps: []alertapi.Gap{{Node: "a", Reason: "X."}, {Node: "b"}, {Node: "c", Reason: "X."}}}, nil, []string{"of a, c are missing. For each node: X.", "of b are"}},
-		{alertapi.Result{Gaps: []alertapi.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},
+		{alertsearch.Result{Counts: alertsearch.Counts{High: 1}, Top: []alertsearch.Top{{Field: "user", Uncertain: 7}}}, nil, []string{"may be too low by 7"}},
+		{alertsearch.Result{Gaps: []alertsearch.Gap{{Node: "a", Reason: "X."}, {Node: "b"}, {Node: "c", Reason: "X."}}}, nil, []string{"of a, c are missing. For each node: X.", "of b are"}},
+		{alertsearch.Result{Gaps: []alertsearch.Gap{{Reason: "Why."}}}, nil, []string{"The alerts of the other nodes are missing. Why."}},
 	} {
 		var page strings.Builder
-		c.result.Done, c.result.Rows, c.result.Bars = true, c.rows, []alertapi.Bar{{All: len(c.rows)}}
+		c.result.Done, c.result.Rows, c.result.Bars = true, c.rows, []alertsearch.Bar{{All: len(c.rows)}}
 		data := &alertsPage{Filter: filter, List: &alertList{Result: &c.result, Filter: filter}}
 		if err := templates()["alerts"].ExecuteTemplate(&page, "main", frame{Data: data}); err != nil {
 			t.Fatal(err)

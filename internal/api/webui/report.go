@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/report"
 )
 
@@ -106,8 +106,8 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 		return h.cfg.API.Do(ctx, r.who, http.MethodGet, path+"?"+query.Encode(), nil, v)
 	}
 	return report.Cluster{
-		Alerts: func(ctx context.Context, q alertsearch.Request) (*alertsearch.Answer, error) {
-			return alertsearch.New(h.cfg.Alerts).Run(ctx, r.searcher(), q)
+		Alerts: func(ctx context.Context, q searchapi.Request) (*searchapi.Answer, error) {
+			return searchapi.New(h.cfg.Alerts).Run(ctx, r.searcher(), q)
 		},
 		History: func(ctx context.Context, q inbox.HistoryQuery) (*inbox.History, error) {
 			query := url.Values{

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/silencedraft"
 	"testudo/internal/analysis/rules/ruleset"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/errcode"
 )
 
@@ -141,7 +141,7 @@ func (h *Handler) silencedAlert(r *request, set *ruleset.Ruleset, p *silencePage
 		return nil, denied("this alert’s rule", rulesRead)
 	}
 	p.AlertPath, p.Title = alertsPath+"/"+alertPlace(&a.Row), alertTitle(&a.Row)
-	p.reference = alertsearch.ReferenceOf(&a.Row)
+	p.reference = searchapi.ReferenceOf(&a.Row)
 	p.Rule, p.IsSigma = cause.Rule.ID, cause.Sigma != nil
 	return cause, nil
 }

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/author/silencedraft"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 const (
@@ -34,9 +34,9 @@ func (h *Handler) countSilenced(r *request, id int, chosen []silencedraft.Value)
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), countTime)
 	defer cancel()
-	q := alertapi.Query{Text: alertquery.All(terms...), Since: silencePeriod, Count: true}
-	var partial *alertapi.Result
-	found, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, func(sofar *alertapi.Result) { partial = sofar })
+	q := alertsearch.Query{Text: alertquery.All(terms...), Since: silencePeriod, Count: true}
+	var partial *alertsearch.Result
+	found, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, func(sofar *alertsearch.Result) { partial = sofar })
 	if err != nil && ctx.Err() != nil && partial != nil {
 		found, err = partial, nil
 	}
@@ -59,7 +59,7 @@ func (h *Handler) countSilenced(r *request, id int, chosen []silencedraft.Value)
 }
 
 // gapsOfCount says which alerts a count leaves out.
-func gapsOfCount(r *request, found *alertapi.Result) (gaps []string) {
+func gapsOfCount(r *request, found *alertsearch.Result) (gaps []string) {
 	if !found.Done {
 		gaps = append(gaps, "The nodes haven’t searched the whole week yet. Update the draft to count again.")
 	}

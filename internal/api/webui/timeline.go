@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/distinct"
 )
 
@@ -38,7 +38,7 @@ type timeline struct {
 }
 
 // newTimeline returns a timeline that is ready to search.
-func newTimeline(a *alertapi.Row, title, condition string) *timeline {
+func newTimeline(a *alertsearch.Row, title, condition string) *timeline {
 	at := a.Time.Truncate(time.Second)
 	query := url.Values{
 		"query": {condition},
@@ -48,7 +48,7 @@ func newTimeline(a *alertapi.Row, title, condition string) *timeline {
 	if a.Position.Archive {
 		query.Set("archives", "1")
 	}
-	sum := &alertapi.Result{Done: true, Progress: 1}
+	sum := &alertsearch.Result{Done: true, Progress: 1}
 	list := &alertList{Result: sum, Filter: must(parseAlertFilter(query)), Opened: a}
 	return &timeline{alertList: list, Title: title}
 }
@@ -60,7 +60,7 @@ func instant(t time.Time) string {
 
 // search fills in the timeline. It searches the times before, at and after the opened alert
 // separately, so that no group spans it.
-func (l *timeline) search(ctx context.Context, find func(context.Context, alertapi.Query) (*alertapi.Result, error)) error {
+func (l *timeline) search(ctx context.Context, find func(context.Context, alertsearch.Query) (*alertsearch.Result, error)) error {
 	before, during, after := l.Filter.selection(), l.Filter.selection(), l.Filter.selection()
 	before.Until = instant(l.Opened.Time)
 	before.Groups = maxEarlierGroups
@@ -71,11 +71,11 @@ func (l *timeline) search(ctx context.Context, find func(context.Context, alerta
 	after.Since = during.Until
 	after.Groups = maxLaterGroups
 
-	var found [3]*alertapi.Result
+	var found [3]*alertsearch.Result
 	var errs [3]error
 	var wg sync.WaitGroup
-	for i, q := range []alertapi.Query{before, during, after} {
-		found[i] = &alertapi.Result{Done: true, Progress: 1}
+	for i, q := range []alertsearch.Query{before, during, after} {
+		found[i] = &alertsearch.Result{Done: true, Progress: 1}
 		if q.Since != q.Until {
 			wg.Go(func() { found[i], errs[i] = find(ctx, q) })
 		}
@@ -110,9 +110,9 @@ func (l *timeline) search(ctx context.Context, find func(context.Context, alerta
 
 // splitFrequent returns the groups of the rules that have too many alerts to read, and a query for
 // the other alerts of q.
-func splitFrequent(q alertapi.Query, groups []alertapi.Group) (frequent []alertapi.Group, rest alertapi.Query) {
+func splitFrequent(q alertsearch.Query, groups []alertsearch.Group) (frequent []alertsearch.Group, rest alertsearch.Query) {
 	counts := map[int]int{}
-	byRule := map[int][]alertapi.Group{}
+	byRule := map[int][]alertsearch.Group{}
 	total := 0
 	for _, g := range groups {
 		counts[g.Rule] += g.Count
@@ -139,7 +139,7 @@ func splitFrequent(q alertapi.Query, groups []alertapi.Group) (frequent []alerta
 }
 
 // include adds the outcome of one search to l.Result.
-func (l *timeline) include(part *alertapi.Result) {
+func (l *timeline) include(part *alertsearch.Result) {
 	l.Done = l.Done && part.Done
 	l.Progress = min(l.Progress, part.Progress)
 	l.Counts.Add(part.Counts)

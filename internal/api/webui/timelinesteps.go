@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // maxStepsOfRule is how many different alerts of a rule a timeline lists on each side. The further
@@ -24,7 +24,7 @@ const (
 
 // timelineStep is a row of a timeline: alerts of one rule and one agent, all on the same side.
 type timelineStep struct {
-	alertapi.Group
+	alertsearch.Group
 	side     side
 	IsFolded bool // it holds later alerts that were too many to tell apart
 }
@@ -34,7 +34,7 @@ func (s *timelineStep) IsOpened() bool { return s.side == sideOpened }
 
 // sideOf places an alert relative to the opened one. It compares by time, and
 // within a millisecond by the order in the node's files.
-func sideOf(a, opened *alertapi.Row) side {
+func sideOf(a, opened *alertsearch.Row) side {
 	at, own := a.Position, opened.Position
 	order := a.Time.Compare(opened.Time)
 	if order == 0 && (a.Node != opened.Node || at.Document != own.Document) {
@@ -52,7 +52,7 @@ func sideOf(a, opened *alertapi.Row) side {
 
 // arrangeSteps returns the steps in the order in which they began. No group may span the opened
 // alert. The rows come newest first, and share a step if they read the same.
-func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi.Row) []*timelineStep {
+func arrangeSteps(opened *alertsearch.Row, groups []alertsearch.Group, rows []alertsearch.Row) []*timelineStep {
 	steps := []*timelineStep{{side: sideOpened}}
 	steps[0].add(opened)
 	for _, g := range groups {
@@ -66,7 +66,7 @@ func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi
 	type likeness struct {
 		ruleSide
 		agent   string
-		caption alertapi.Caption
+		caption alertsearch.Caption
 	}
 	listed := map[ruleSide]int{}
 	alike := map[likeness]*timelineStep{}
@@ -80,7 +80,7 @@ func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi
 		}
 		isFolded := alike[key] == nil && listed[key.ruleSide] >= maxStepsOfRule
 		if isFolded {
-			key.caption = alertapi.Caption{}
+			key.caption = alertsearch.Caption{}
 		}
 		if alike[key] == nil {
 			alike[key] = &timelineStep{side: key.side, IsFolded: isFolded}
@@ -96,9 +96,9 @@ func arrangeSteps(opened *alertapi.Row, groups []alertapi.Group, rows []alertapi
 }
 
 // add appends an alert that is no older than the step's others.
-func (s *timelineStep) add(a *alertapi.Row) {
+func (s *timelineStep) add(a *alertsearch.Row) {
 	if s.Count == 0 {
-		s.Group = alertapi.Group{Rule: a.Rule, Agent: a.Agent, First: a.Time, Caption: a.Caption()}
+		s.Group = alertsearch.Group{Rule: a.Rule, Agent: a.Agent, First: a.Time, Caption: a.Caption()}
 	}
 	s.Count++
 	s.Level = max(s.Level, a.Level)

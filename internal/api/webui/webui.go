@@ -15,7 +15,7 @@ import (
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
@@ -70,7 +70,7 @@ type Config struct {
 	SignOn      SignOn // may be nil
 	API         Operations
 	Calls       dapi.Caller // for the questions about the fleet
-	Alerts      *alertapi.Cluster
+	Alerts      *alertsearch.Cluster
 	Audit       *audit.Log // may be nil
 	Log         *slog.Logger
 }
@@ -93,7 +93,7 @@ type Handler struct {
 	groupChoices shared[[]string]
 	agentChoices shared[[]agentItem]
 	updates      shared[[]byte]
-	olderAlerts  shared[*alertapi.Result]
+	olderAlerts  shared[*alertsearch.Result]
 
 	drafts, anonymousDrafts atomic.Int32 // see maxLargeDrafts
 

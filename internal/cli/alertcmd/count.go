@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/terminal"
 )
@@ -29,20 +29,20 @@ func (*alertsCountCmd) Help() string {
 
 // Validate checks --intervals.
 func (c *alertsCountCmd) Validate() error {
-	if c.Intervals < 2 || c.Intervals > alertapi.MaxBars {
-		return fmt.Errorf("--intervals must be from 2 to %d", alertapi.MaxBars)
+	if c.Intervals < 2 || c.Intervals > alertsearch.MaxBars {
+		return fmt.Errorf("--intervals must be from 2 to %d", alertsearch.MaxBars)
 	}
 	return nil
 }
 
 // Run prints the counts over time.
 func (c *alertsCountCmd) Run(e *command.Env) error {
-	r := alertsearch.Request{Operation: alertsearch.Counts, Intervals: c.Intervals}
+	r := searchapi.Request{Operation: searchapi.Counts, Intervals: c.Intervals}
 	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
-		return s.printCounts(c.JSON, intervalTable, func(a *alertsearch.Answer) string {
+		return s.printCounts(c.JSON, intervalTable, func(a *searchapi.Answer) string {
 			if t := a.Totals; t.All > 0 {
 				return fmt.Sprintf("%d low, %d medium (level %d and above), %d high (%d and above).",
-					t.Low, t.Medium, alertapi.Medium, t.High, alertapi.High)
+					t.Low, t.Medium, alertsearch.Medium, t.High, alertsearch.High)
 			}
 			return ""
 		})
@@ -51,7 +51,7 @@ func (c *alertsCountCmd) Run(e *command.Env) error {
 
 // printCounts finishes a search that counts, and prints its table or its JSON. remark returns
 // a sentence to append to the summary.
-func (s *alertSearch) printCounts(asJSON bool, table func(a *alertsearch.Answer, width int) string, remark func(*alertsearch.Answer) string) error {
+func (s *alertSearch) printCounts(asJSON bool, table func(a *searchapi.Answer, width int) string, remark func(*searchapi.Answer) string) error {
 	a, err := s.finish()
 	switch {
 	case err != nil:
@@ -70,7 +70,7 @@ func (s *alertSearch) printCounts(asJSON bool, table func(a *alertsearch.Answer,
 	return s.outcome()
 }
 
-func intervalTable(a *alertsearch.Answer, width int) string {
+func intervalTable(a *searchapi.Answer, width int) string {
 	const longestBar = 36
 	most := 1
 	for _, in := range a.Intervals {
@@ -109,15 +109,15 @@ func (*alertsTopCmd) Help() string {
 
 // Validate checks --limit.
 func (c *alertsTopCmd) Validate() error {
-	if c.Limit < 1 || c.Limit > alertapi.MaxValues {
-		return fmt.Errorf("--limit must be from 1 to %d", alertapi.MaxValues)
+	if c.Limit < 1 || c.Limit > alertsearch.MaxValues {
+		return fmt.Errorf("--limit must be from 1 to %d", alertsearch.MaxValues)
 	}
 	return nil
 }
 
 // Run prints the most frequent values of the fields.
 func (c *alertsTopCmd) Run(e *command.Env) error {
-	r := alertsearch.Request{Operation: alertsearch.Top, Limit: c.Limit}
+	r := searchapi.Request{Operation: searchapi.Top, Limit: c.Limit}
 	query := c.Words
 	notField := ""
 	if len(query) > 0 && !strings.ContainsAny(query[0], `:"(* `) {
@@ -130,7 +130,7 @@ func (c *alertsTopCmd) Run(e *command.Env) error {
 		}
 	}
 	return c.withSearch(e, r, query, func(s *alertSearch) error {
-		return s.printCounts(c.JSON, topTables, func(a *alertsearch.Answer) string {
+		return s.printCounts(c.JSON, topTables, func(a *searchapi.Answer) string {
 			if a.Totals.All == 0 {
 				return notField
 			}
@@ -139,7 +139,7 @@ func (c *alertsTopCmd) Run(e *command.Env) error {
 	})
 }
 
-func topTables(a *alertsearch.Answer, width int) string {
+func topTables(a *searchapi.Answer, width int) string {
 	tables := make([]string, 0, len(a.Fields))
 	for _, top := range a.Fields {
 		columns := []terminal.Column{{Title: "count", Right: true}, {Title: terminal.Printable(top.Field)}}
@@ -162,7 +162,7 @@ func topTables(a *alertsearch.Answer, width int) string {
 }
 
 // topRemarks returns a sentence for each omission or inaccuracy in the tables of values.
-func topRemarks(fields []alertapi.Top) string {
+func topRemarks(fields []alertsearch.Top) string {
 	var remarks []string
 	for _, top := range fields {
 		if top.Missing > 0 {
@@ -175,9 +175,9 @@ func topRemarks(fields []alertapi.Top) string {
 			remarks = append(remarks, fmt.Sprintf("%s has too many values to count exactly: "+
 				"a count may be up to %d too low, and a value with up to %[2]d alerts may be absent.", top.Field, top.Uncertain))
 		}
-		if slices.ContainsFunc(top.Values, func(v alertapi.Value) bool { return v.Cut }) {
+		if slices.ContainsFunc(top.Values, func(v alertsearch.Value) bool { return v.Cut }) {
 			remarks = append(remarks, fmt.Sprintf("Values of %s above %d bytes are shortened, and end with a checksum.",
-				top.Field, alertapi.MaxText))
+				top.Field, alertsearch.MaxText))
 		}
 	}
 	return strings.Join(remarks, " ")

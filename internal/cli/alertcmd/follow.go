@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -45,7 +45,7 @@ func (*alertsFollowCmd) Help() string {
 
 // Run prints new alerts until the command is interrupted.
 func (c *alertsFollowCmd) Run(e *command.Env) error {
-	r := alertsearch.Request{Operation: alertsearch.Follow, Since: c.Since, Limit: alertapi.MaxRows}
+	r := searchapi.Request{Operation: searchapi.Follow, Since: c.Since, Limit: alertsearch.MaxRows}
 	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
 		f := alertFollower{alertSearch: s, lines: alertLines{Env: e, asJSON: c.JSON}}
 		for {
@@ -91,7 +91,7 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 	}
 	var missing []string
 	for _, gap := range a.Gaps {
-		missing = append(missing, alertsearch.GapText(gap))
+		missing = append(missing, searchapi.GapText(gap))
 		f.hasSkipped = f.hasSkipped || gap.Partial
 	}
 	f.update(missing)
@@ -107,7 +107,7 @@ func (f *alertFollower) next() (isBehind bool, err error) {
 
 // handleFailure warns once and returns nil if the failed request should be repeated.
 func (f *alertFollower) handleFailure(err error) error {
-	status := alertsource.RefusalStatus(err)
+	status := alertclient.RefusalStatus(err)
 	isRefused := status > 0 && status < http.StatusInternalServerError
 	isFirst := f.request.Cursor == ""
 	if isFirst || isRefused {

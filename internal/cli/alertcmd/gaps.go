@@ -3,7 +3,7 @@ package alertcmd
 import (
 	"errors"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/feature/alertcoverage"
@@ -49,11 +49,11 @@ func (c *gapsAcceptCmd) Run(e *command.Env) error {
 	return err
 }
 
-var causeTexts = map[alertapi.Cause]string{
-	alertapi.Left:       "the node has left",
-	alertapi.Vanished:   "files are gone",
-	alertapi.Restored:   "after its backup",
-	alertapi.Unanalysed: "a damaged spool",
+var causeTexts = map[alertsearch.Cause]string{
+	alertsearch.Left:       "the node has left",
+	alertsearch.Vanished:   "files are gone",
+	alertsearch.Restored:   "after its backup",
+	alertsearch.Unanalysed: "a damaged spool",
 }
 
 // showGaps runs a request, and prints the gaps. It returns the nodes that haven't reported their alerts.

@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/platform/terminal"
 )
 
@@ -31,8 +31,8 @@ func (*alertsInboxCmd) Help() string {
 
 // Validate checks --limit.
 func (c *alertsInboxCmd) Validate() error {
-	if c.Limit < 1 || c.Limit > alertapi.MaxGroups {
-		return fmt.Errorf("--limit must be from 1 to %d", alertapi.MaxGroups)
+	if c.Limit < 1 || c.Limit > alertsearch.MaxGroups {
+		return fmt.Errorf("--limit must be from 1 to %d", alertsearch.MaxGroups)
 	}
 	return nil
 }
@@ -44,16 +44,16 @@ func (c *alertsInboxCmd) Run(e *command.Env) error {
 		c.Since = cmp.Or(c.Since, inbox.LookBack)
 	}
 	if len(c.Query) == 0 {
-		c.Query = []string{"level:>=" + strconv.Itoa(alertapi.Medium)}
+		c.Query = []string{"level:>=" + strconv.Itoa(alertsearch.Medium)}
 	}
-	r := alertsearch.Request{Operation: alertsearch.Groups, Limit: c.Limit}
+	r := searchapi.Request{Operation: searchapi.Groups, Limit: c.Limit}
 	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
 		return s.printCounts(c.JSON, c.table, c.hint)
 	})
 }
 
 // hint says how to see the groups that the list leaves out.
-func (c *alertsInboxCmd) hint(a *alertsearch.Answer) string {
+func (c *alertsInboxCmd) hint(a *searchapi.Answer) string {
 	var hints []string
 	if a.More {
 		hints = append(hints, "There are further groups; show them with --limit.")
@@ -65,12 +65,12 @@ func (c *alertsInboxCmd) hint(a *alertsearch.Answer) string {
 	return strings.Join(hints, " ")
 }
 
-func (c *alertsInboxCmd) table(a *alertsearch.Answer, _ int) string {
+func (c *alertsInboxCmd) table(a *searchapi.Answer, _ int) string {
 	rows := make([][]string, len(a.Groups))
 	for i := range a.Groups {
 		g := &a.Groups[i]
 		rows[i] = []string{
-			alertsource.IDOf(g, c.State).String(), strconv.Itoa(g.Level), strconv.Itoa(g.Count), alertTime(g.Last),
+			alertclient.IDOf(g, c.State).String(), strconv.Itoa(g.Level), strconv.Itoa(g.Count), alertTime(g.Last),
 			terminal.Printable(g.AgentName), terminal.Printable(describeStanding(g.Inbox)), terminal.Printable(g.Description),
 		}
 	}

@@ -3,8 +3,8 @@ package alertcmd
 import (
 	"errors"
 
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
 )
 
@@ -40,12 +40,12 @@ func (c *alertsListCmd) Run(e *command.Env) error {
 	} else if c.Limit != nil {
 		limit = *c.Limit
 	}
-	return c.withSearch(e, alertsearch.Request{Operation: alertsearch.List}, c.Query, func(s *alertSearch) error {
+	return c.withSearch(e, searchapi.Request{Operation: searchapi.List}, c.Query, func(s *alertSearch) error {
 		lines := alertLines{Env: e, asJSON: c.JSON}
 		for shown := 0; ; {
-			s.request.Limit = alertapi.MaxRows
+			s.request.Limit = alertsearch.MaxRows
 			if limit > 0 { // large pages, because each counts against the API's rate limit
-				s.request.Limit = min(limit-shown, alertapi.MaxRows)
+				s.request.Limit = min(limit-shown, alertsearch.MaxRows)
 			}
 			a, err := s.finish()
 			if err == nil {

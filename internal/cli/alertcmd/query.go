@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/platform/terminal"
 )
 
@@ -34,7 +34,7 @@ type periodFlags struct {
 }
 
 // withSearch completes r with the flags and the query in args, checks it, and calls run.
-func (f *periodFlags) withSearch(e *command.Env, r alertsearch.Request, args []string, run func(*alertSearch) error) error {
+func (f *periodFlags) withSearch(e *command.Env, r searchapi.Request, args []string, run func(*alertSearch) error) error {
 	r.Since = f.Since
 	r.Until = f.Until
 	r.Progress = true
@@ -42,7 +42,7 @@ func (f *periodFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 	return f.searchFlags.withSearch(e, r, args, run)
 }
 
-func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []string, run func(*alertSearch) error) (err error) {
+func (f *searchFlags) withSearch(e *command.Env, r searchapi.Request, args []string, run func(*alertSearch) error) (err error) {
 	r.Archives = f.Archives
 	if r.Query, err = alertquery.Join(args); err != nil {
 		return command.UsageError{Text: err.Error()}
@@ -61,12 +61,12 @@ func (f *searchFlags) withSearch(e *command.Env, r alertsearch.Request, args []s
 }
 
 // withSource is like withSearch, but doesn't check the request.
-func (f *searchFlags) withSource(e *command.Env, r alertsearch.Request, run func(*alertSearch) error) error {
+func (f *searchFlags) withSource(e *command.Env, r searchapi.Request, run func(*alertSearch) error) error {
 	node, err := f.Target(e, f.HomeFlag)
 	if err != nil {
 		return err
 	}
-	source := alertsource.Open(node)
+	source := alertclient.Open(node)
 	defer source.Close()
 	return run(newAlertSearch(e, source, r))
 }

@@ -10,9 +10,9 @@ import (
 	"testudo/internal/api/webui"
 	"testudo/internal/api/webui/report"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/ops/ctl"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/terminal"
 )
 
@@ -79,14 +79,14 @@ func (c *Report) write(e *command.Env, node ctl.Target, r *report.Report) error 
 		return e.Print(string(html))
 	}
 	file := cmp.Or(c.File, r.Made.Format("report-20060102-150405.html"))
-	if err := owned.WriteFile(file, html, 0o640); err != nil {
+	if err := fileowner.WriteFile(file, html, 0o640); err != nil {
 		return fmt.Errorf("write the report: %w", err)
 	}
 	return e.Print("Wrote " + terminal.Printable(file) + ".\n")
 }
 
 func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, status *terminal.Screen) (*report.Report, error) {
-	alerts := alertsource.Open(node)
+	alerts := alertclient.Open(node)
 	defer alerts.Close()
 	defer status.Live("")
 	listAgents := func(ctx context.Context, q string, limit int) ([]report.Agent, error) {

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/platform/terminal"
 )
 
@@ -19,22 +19,22 @@ import (
 // standard error: the progress, the summary, and what is missing.
 type alertSearch struct {
 	*command.Env
-	source  *alertsource.Source
-	request alertsearch.Request
+	source  *alertclient.Source
+	request searchapi.Request
 	status  *terminal.Screen
 
 	printed      map[string]bool // the gaps and notes that have been printed
 	isIncomplete bool
 }
 
-func newAlertSearch(e *command.Env, source *alertsource.Source, r alertsearch.Request) *alertSearch {
+func newAlertSearch(e *command.Env, source *alertclient.Source, r searchapi.Request) *alertSearch {
 	return &alertSearch{Env: e, source: source, request: r, status: terminal.New(e.Err), printed: map[string]bool{}}
 }
 
 // finish runs the search to its end, and shows its progress.
-func (s *alertSearch) finish() (*alertsearch.Answer, error) {
+func (s *alertSearch) finish() (*searchapi.Answer, error) {
 	defer s.status.Live("")
-	return alertsearch.Finish(s.Ctx, s.source.Ask, &s.request, showProgress(s.status))
+	return searchapi.Finish(s.Ctx, s.source.Ask, &s.request, showProgress(s.status))
 }
 
 // showProgress returns a function that shows which share of a search is done.
@@ -43,11 +43,11 @@ func showProgress(status *terminal.Screen) func(done float64) {
 }
 
 // warn prints the gaps and notes of an answer, each only once.
-func (s *alertSearch) warn(a *alertsearch.Answer) {
+func (s *alertSearch) warn(a *searchapi.Answer) {
 	s.isIncomplete = s.isIncomplete || !a.Complete
 	lines := a.Notes
 	for _, gap := range a.Gaps {
-		lines = append(lines, alertsearch.GapText(gap))
+		lines = append(lines, searchapi.GapText(gap))
 	}
 	for _, line := range lines {
 		if !s.printed[line] {
@@ -61,13 +61,13 @@ func (s *alertSearch) say(line string) { s.status.Linef("%s", terminal.OneLine(l
 
 // summarise says how many alerts the search has found, and where it has looked. more follows
 // that sentence.
-func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
+func (s *alertSearch) summarise(a *searchapi.Answer, found int, more string) {
 	r := &s.request
 	noun := "alert"
 	if r.Archives {
 		noun = "archived event"
 	}
-	if r.State != "" && r.State != inbox.All && !slices.ContainsFunc(a.Notes, alertapi.IgnoresState) {
+	if r.State != "" && r.State != inbox.All && !slices.ContainsFunc(a.Notes, alertsearch.IgnoresState) {
 		noun = string(r.State) + " " + noun
 	}
 	text := terminal.Plural(found, noun)
@@ -76,7 +76,7 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 	}
 	text += periodText(r, a) + "."
 	if found == 0 {
-		word, note := alertsearch.WhyEmpty(r.Query)
+		word, note := searchapi.WhyEmpty(r.Query)
 		if word != "" {
 			note += " Only whole words match. To find a part of a word, write '*" + alertquery.Quote(word) + "*'."
 		}
@@ -86,7 +86,7 @@ func (s *alertSearch) summarise(a *alertsearch.Answer, found int, more string) {
 }
 
 // periodText returns the words about the period of a search, after a space, or "".
-func periodText(r *alertsearch.Request, a *alertsearch.Answer) (text string) {
+func periodText(r *searchapi.Request, a *searchapi.Answer) (text string) {
 	switch {
 	case r.Since == "" && r.Until == "":
 		text += " in the last 24 hours (change that with --since)"

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/platform/terminal"
 )
 
@@ -26,8 +26,8 @@ func (*alertsShowCmd) Help() string {
 
 // Run prints one alert.
 func (c *alertsShowCmd) Run(e *command.Env) error {
-	r := alertsearch.Request{Operation: alertsearch.Get, Reference: c.Reference}
-	if alertsource.IsGroupID(c.Reference) {
+	r := searchapi.Request{Operation: searchapi.Get, Reference: c.Reference}
+	if alertclient.IsGroupID(c.Reference) {
 		return c.withSource(e, r, c.printLatest)
 	}
 	return c.withSearch(e, r, nil, c.print)
@@ -45,7 +45,7 @@ func (c *alertsShowCmd) printLatest(s *alertSearch) (err error) {
 func (c *alertsShowCmd) print(s *alertSearch) error {
 	a, err := s.finish()
 	switch {
-	case alertsource.RefusalStatus(err) == http.StatusServiceUnavailable:
+	case alertclient.RefusalStatus(err) == http.StatusServiceUnavailable:
 		return command.WithExitCode(err, command.ExitIncomplete)
 	case err != nil:
 	case a.Item == nil:
@@ -64,7 +64,7 @@ func (c *alertsShowCmd) print(s *alertSearch) error {
 
 // alertFields returns a line for each value of an alert. It isn't a terminal.Table, which would
 // wrap logs and so spoil copying them.
-func alertFields(item *alertsearch.Item) string {
+func alertFields(item *searchapi.Item) string {
 	const widest = 32 // a longer name pushes its own value aside
 	fields := [][2]string{{"reference", item.Reference}, {"node", item.Node}}
 	if !new(alertquery.Walker).Walk(item.Alert, func(path, value []byte) bool {

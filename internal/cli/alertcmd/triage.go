@@ -6,7 +6,7 @@ import (
 
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
 )
@@ -59,7 +59,7 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 	if err != nil {
 		return err
 	}
-	source := alertsource.Open(node)
+	source := alertclient.Open(node)
 	defer source.Close()
 	r := inbox.Request{Action: action, Text: text, Author: ctl.Account()}
 	for _, id := range f.IDs {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/terminal"
 )
@@ -23,7 +23,7 @@ type alertLines struct {
 
 var alertTitles = []string{"time (UTC)", "level", "rule", "agent", "reference", "description"}
 
-func (l *alertLines) write(items []alertsearch.Item) error {
+func (l *alertLines) write(items []searchapi.Item) error {
 	if len(items) == 0 {
 		return nil
 	}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/spelling"
@@ -53,7 +53,7 @@ func lostDataText(r health.ForgetResult) string {
 	if len(r.Alerts) == 0 {
 		return ""
 	}
-	all := alertapi.Loss{From: r.Alerts[0].From, Until: r.Alerts[len(r.Alerts)-1].Until}
+	all := alertsearch.Loss{From: r.Alerts[0].From, Until: r.Alerts[len(r.Alerts)-1].Until}
 	return fmt.Sprintf("Its alerts %s go with it, and so do its archives and any events in its spool.\n"+
 		"Searches of that period report the gap until the node or its files are back, or you run 'testudo alerts gaps accept %s'.\n",
 		all.Period(), terminal.Printable(r.Node))

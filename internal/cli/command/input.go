@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/terminal"
 )
 
@@ -134,7 +134,7 @@ func createUnnamedIn(path string) (*os.File, error) {
 	}
 	defer dir.Close()
 	name := ".testudo-backup-" + rand.Text()
-	f, err := confine.With(dir, owned.ByCreator()).OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := confine.With(dir, fileowner.ByCreator()).OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return nil, err
 	}

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/gctune"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/terminal"
 )
 
@@ -56,9 +56,9 @@ func (c *Import) Run(e *command.Env) error {
 // makeScratch creates a temporary directory. A container may have no /tmp, so the home's owner can use
 // the home instead.
 func makeScratch(target ctl.Target) (string, error) {
-	dir, err := owned.MkdirTemp("", "testudo-feeds-")
+	dir, err := fileowner.MkdirTemp("", "testudo-feeds-")
 	if err != nil && !target.IsRemote() && os.Geteuid() != 0 {
-		dir, err = owned.MkdirTemp(target.Where, ".testudo-feeds-")
+		dir, err = fileowner.MkdirTemp(target.Where, ".testudo-feeds-")
 	}
 	if err != nil {
 		return "", fmt.Errorf("create a temporary directory: %w; set TMPDIR to a writable directory", err)
@@ -76,7 +76,7 @@ func feedInput(e *command.Env, name, scratch string) (feed.Input, error) {
 		return feed.Input{}, err
 	}
 	defer pipe.Close()
-	file, err := owned.CreateTemp(scratch, "input-")
+	file, err := fileowner.CreateTemp(scratch, "input-")
 	if err != nil {
 		return feed.Input{}, err
 	}

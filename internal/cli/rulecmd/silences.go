@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/cli/command"
-	"testudo/internal/ops/alertsource"
+	"testudo/internal/ops/alertclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/terminal"
 )
@@ -131,8 +131,8 @@ func (c *silencesAddCmd) Run(e *command.Env) error {
 		return err
 	}
 	reference := c.Alert
-	if alertsource.IsGroupID(c.Alert) {
-		source := alertsource.Open(node)
+	if alertclient.IsGroupID(c.Alert) {
+		source := alertclient.Open(node)
 		defer source.Close()
 		if reference, err = source.LatestOf(e.Ctx, c.Alert); err != nil {
 			return err

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
@@ -311,7 +311,7 @@ func TestRecords_AreBounded(t *testing.T) {
 		r := &record{Seen: int64(node)}
 		for i := range int64(100) {
 			at := int64(node)*100 + i + 1
-			r.Losses = append(r.Losses, loss{From: at, Until: at, Cause: alertapi.Left, Accepted: i%2 == 1})
+			r.Losses = append(r.Losses, loss{From: at, Until: at, Cause: alertsearch.Left, Accepted: i%2 == 1})
 		}
 		all[fmt.Sprint(node)] = r
 	}
@@ -387,7 +387,7 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 	inWorld(t, func(w *world) {
 		home := w.newHome()
 		worker := &Worker{Catalogue: NewCatalogue(home.Name(), "w", w.retention), Home: home}
-		meet := func() []alertapi.Loss {
+		meet := func() []alertsearch.Loss {
 			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 			defer stop()
 			synctest.Wait()
@@ -402,7 +402,7 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 		text, err := note.Encode()
 		check.Must(w, err, os.WriteFile(filepath.Join(restored.Name(), layout.LastRestore), text, 0o600))
 		w.open("m", restored, nil)
-		if losses := meet(); len(losses) != 2 || losses[0].Node != "late" || losses[1].Cause != alertapi.Restored {
+		if losses := meet(); len(losses) != 2 || losses[0].Node != "late" || losses[1].Cause != alertsearch.Restored {
 			w.Errorf("the losses are %+v", losses)
 		}
 		if note.isNewsTo(w.current().snapshot("m").records()["m"]) {

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/analysis/alerts/alertbucket"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/retry"
 	"testudo/internal/platform/wakeup"
 )
@@ -66,7 +66,7 @@ func (m *Master) inBucket(node string, l loss) (_ lossIn, ok bool) {
 		Last:    l.File.Last,
 	}
 	in := lossIn{m.cfg.Bucket.Reader(), lost}
-	return in, in.bucket != nil && l.Cause != alertapi.Unanalysed && node != otherNodes
+	return in, in.bucket != nil && l.Cause != alertsearch.Unanalysed && node != otherNodes
 }
 
 // savedOf returns the time up to which the bucket is known to have the alerts of a loss, or 0.
@@ -101,8 +101,8 @@ func (m *Master) accepted(node string, l loss) loss {
 
 // adoptCutOffs records the gaps that only searches have shown, because the node has crashed in an earlier
 // cluster. It does nothing if the operator can mean one of the listed gaps.
-func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertapi.Loss) error {
-	isOpen := func(l alertapi.Loss) bool { return l.Node == node && !l.Accepted }
+func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertsearch.Loss) error {
+	isOpen := func(l alertsearch.Loss) bool { return l.Node == node && !l.Accepted }
 	if node == "" || slices.ContainsFunc(listed, isOpen) {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (m *Master) adoptCutOffs(ctx context.Context, node string, listed []alertap
 		next.Losses = append(next.Losses, loss{
 			From:  tail.From.UnixMilli(),
 			Until: tail.Until.UnixMilli(),
-			Cause: alertapi.Left,
+			Cause: alertsearch.Left,
 		})
 		next.tidy()
 		m.records[node] = next
@@ -179,9 +179,9 @@ func (m *Master) awaitUnsaved(ctx context.Context) records {
 }
 
 // Saved returns what a search of the bucket needs to know about the nodes.
-func (m *Master) Saved(ctx context.Context) *alertapi.Saved {
+func (m *Master) Saved(ctx context.Context) *alertsearch.Saved {
 	rest := m.awaitUnsaved(ctx)
-	s := &alertapi.Saved{Unsaved: rest.periods(), Started: map[string]int64{}}
+	s := &alertsearch.Saved{Unsaved: rest.periods(), Started: map[string]int64{}}
 	for node, r := range rest {
 		s.Started[node] = r.Started
 	}

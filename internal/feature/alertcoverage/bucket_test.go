@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/testkit/check"
@@ -21,7 +21,7 @@ func (w *world) upload(node string) {
 	defer home.Close()
 	u := bucketout.New(bucketout.Options{Settings: set, Home: home}, false)
 	u.Open(forward.Reporter{})
-	w.cfg.Bucket = alertapi.NewBucket()
+	w.cfg.Bucket = alertsearch.NewBucket()
 	check.Must(w, u.Flush(w.Context()), u.Close(w.Context(), forward.Interrupted), w.cfg.Bucket.Use(set))
 }
 
@@ -86,8 +86,8 @@ func TestMaster_SaysThatAnUnreadBucketMayHaveALoss(t *testing.T) {
 }
 
 func TestRecord_ARestoreWithoutAlertsIsOneGap(t *testing.T) {
-	r := &record{Losses: []loss{{From: 10, Until: 51, Cause: alertapi.Vanished}, {From: 20, Until: 50, Cause: alertapi.Restored}}}
-	want := alertapi.Loss{Node: "m", From: timeOf(10), Until: timeOf(51), Cause: alertapi.Restored}
+	r := &record{Losses: []loss{{From: 10, Until: 51, Cause: alertsearch.Vanished}, {From: 20, Until: 50, Cause: alertsearch.Restored}}}
+	want := alertsearch.Loss{Node: "m", From: timeOf(10), Until: timeOf(51), Cause: alertsearch.Restored}
 	if got := r.periods("m"); len(got) != 1 || got[0] != want {
 		t.Errorf("got %+v", got)
 	}
@@ -101,7 +101,7 @@ func TestRecord_ARestoreWithoutAlertsIsOneGap(t *testing.T) {
 }
 
 func TestRecord_AJoinedGapKeepsItsNewestAlert(t *testing.T) {
-	r := &record{Losses: []loss{{From: 10, Until: 50, Cause: alertapi.Restored}, {From: 20, Until: 40, Cause: alertapi.Vanished}}}
+	r := &record{Losses: []loss{{From: 10, Until: 50, Cause: alertsearch.Restored}, {From: 20, Until: 40, Cause: alertsearch.Vanished}}}
 	r.Losses[1].File.Last.Time = 30
 	if got := r.periods("m"); len(got) != 1 || !got[0].Newest.Equal(timeOf(30)) {
 		t.Errorf("got %+v", got)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
@@ -27,8 +27,8 @@ type Request struct {
 
 // Report is the answer to Command.
 type Report struct {
-	Gaps []alertapi.Loss `json:"gaps"`
-	Note string          `json:"note,omitempty"` // set if the gaps are in doubt
+	Gaps []alertsearch.Loss `json:"gaps"`
+	Note string             `json:"note,omitempty"` // set if the gaps are in doubt
 	// Missing has the nodes that haven't reported which alerts they still hold.
 	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
 }
@@ -110,7 +110,7 @@ func (m *Master) Forget(ctx context.Context, forget func() error) error {
 func (m *Master) GoneWith(node string) (periods []health.Period) {
 	rest, _ := m.unsaved(m.current())
 	for _, l := range rest.periods() {
-		if l.Node == node && l.Cause == alertapi.Left && !l.Accepted {
+		if l.Node == node && l.Cause == alertsearch.Left && !l.Accepted {
 			periods = append(periods, health.Period{From: l.From, Until: l.Until})
 		}
 	}
@@ -132,7 +132,7 @@ func (m *Master) publish(all records) {
 	if !isChecked {
 		return
 	}
-	if text := m.describeOpen(all, alertapi.Vanished, alertapi.Restored, alertapi.Unanalysed); text != "" {
+	if text := m.describeOpen(all, alertsearch.Vanished, alertsearch.Restored, alertsearch.Unanalysed); text != "" {
 		m.cfg.Health.Raise(alertsLost, text, "Put lost files of alerts back, or run 'testudo alerts gaps accept --all'.")
 	} else {
 		m.cfg.Health.Clear(alertsLost)
@@ -143,11 +143,11 @@ func (m *Master) publish(all records) {
 // problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
 	rest, _ := m.unsaved(m.current())
-	return m.describeOpen(rest, alertapi.Left)
+	return m.describeOpen(rest, alertsearch.Left)
 }
 
 // describeOpen returns a sentence about the open gaps with some causes, or "" if there are none.
-func (m *Master) describeOpen(all records, causes ...alertapi.Cause) string {
+func (m *Master) describeOpen(all records, causes ...alertsearch.Cause) string {
 	const most = 3
 	var periods []string
 	for _, l := range all.periods() {

@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/operator"
@@ -46,7 +46,7 @@ type MasterConfig struct {
 	Cluster   *fanout.Cluster
 	Members   func() []member.Member
 	Absent    func() []member.Departure
-	Bucket    *alertapi.Bucket // may be nil
+	Bucket    *alertsearch.Bucket // may be nil
 	Health    *status.Board
 	Log       *slog.Logger
 }
@@ -142,7 +142,7 @@ func (m *Master) Flush(ctx context.Context) {
 
 // Losses returns the periods whose alerts no node has, even if the bucket has them. It first asks
 // the nodes, but waits only briefly.
-func (m *Master) Losses(ctx context.Context) []alertapi.Loss {
+func (m *Master) Losses(ctx context.Context) []alertsearch.Loss {
 	select {
 	case m.searches <- struct{}{}:
 		m.round(ctx, briefWait)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // maxPeriods bounds the separate periods that are shown for one node.
@@ -33,11 +33,11 @@ type facts struct {
 
 // loss is a file, or the end of one, that no node has any more.
 type loss struct {
-	File     file           `json:"file,omitzero"` // zero if the master has never seen it
-	From     int64          `json:"from"`          // 0 if unknown
-	Until    int64          `json:"until"`         // inclusive
-	Cause    alertapi.Cause `json:"cause"`
-	Accepted bool           `json:"accepted,omitempty"`
+	File     file              `json:"file,omitzero"` // zero if the master has never seen it
+	From     int64             `json:"from"`          // 0 if unknown
+	Until    int64             `json:"until"`         // inclusive
+	Cause    alertsearch.Cause `json:"cause"`
+	Accepted bool              `json:"accepted,omitempty"`
 	// AcceptedFrom limits Accepted: the bucket had the earlier alerts, so the operator never saw their loss.
 	AcceptedFrom int64 `json:"accepted_from,omitempty"`
 	// Started is the node's last known start. An earlier clean stop doesn't end the loss.
@@ -140,7 +140,7 @@ func (r *record) updated(n *findings) *record {
 
 	for i, f := range r.Files {
 		if kept := n.keptOf(f); kept != allKept && !n.mayOmit(f) {
-			l := r.lossOf(i, alertapi.Vanished, r.endOfLoss(n))
+			l := r.lossOf(i, alertsearch.Vanished, r.endOfLoss(n))
 			l.From = min(max(l.From, kept+1), l.Until)
 			next.Losses = append(next.Losses, l)
 		}
@@ -152,7 +152,7 @@ func (r *record) updated(n *findings) *record {
 		next.Losses = append(next.Losses, loss{
 			From:  n.Restore.Kept + 1,
 			Until: n.Restore.Restored.UnixMilli(),
-			Cause: alertapi.Restored,
+			Cause: alertsearch.Restored,
 		})
 	}
 	next.tidy()
@@ -183,7 +183,7 @@ func (r *record) endOfLoss(n *findings) int64 {
 
 // lossOf returns the loss of one of r.Files. The newest file may have grown unseen, until the node
 // stopped or else until end.
-func (r *record) lossOf(i int, cause alertapi.Cause, end int64) loss {
+func (r *record) lossOf(i int, cause alertsearch.Cause, end int64) loss {
 	f := r.Files[i]
 	l := loss{File: f, From: min(f.First, f.Last.Time), Until: max(f.First, f.Last.Time), Cause: cause}
 	if i == len(r.Files)-1 {
@@ -197,16 +197,16 @@ func (r *record) lossOf(i int, cause alertapi.Cause, end int64) loss {
 func (r *record) left(now int64) *record {
 	next := &record{facts: facts{HasLeft: true}, Seen: r.Seen, Losses: slices.Clone(r.Losses)}
 	for i := range r.Files {
-		next.Losses = append(next.Losses, r.lossOf(i, alertapi.Left, now))
+		next.Losses = append(next.Losses, r.lossOf(i, alertsearch.Left, now))
 	}
 	switch {
 	case r.Seen == 0:
-		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertapi.Left})
+		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertsearch.Left})
 	case len(r.Files) == 0 && r.Stopped == 0:
 		next.Losses = append(next.Losses, loss{
 			From:    min(r.waitingSince(), now),
 			Until:   now,
-			Cause:   alertapi.Left,
+			Cause:   alertsearch.Left,
 			IsGuess: true,
 			Started: r.Started,
 		})
@@ -221,7 +221,7 @@ func (r *record) returned(isBack func(loss) bool) *record {
 	next := r.clone()
 	next.Losses = slices.DeleteFunc(next.Losses, func(l loss) bool {
 		isPresumed := l.From == 0 || l.IsGuess
-		return isPresumed && l.Cause != alertapi.Unanalysed && isBack(l)
+		return isPresumed && l.Cause != alertsearch.Unanalysed && isBack(l)
 	})
 	next.HasLeft = false
 	next.Stopped = 0
@@ -263,9 +263,9 @@ func (r *record) tidy() {
 }
 
 // periods returns the losses as users see them: neighbours of one kind are joined.
-func (r *record) periods(node string) (periods []alertapi.Loss) {
+func (r *record) periods(node string) (periods []alertsearch.Loss) {
 	for _, l := range splitAccepted(r.Losses) {
-		next := alertapi.Loss{
+		next := alertsearch.Loss{
 			Node:     node,
 			From:     timeOf(l.From),
 			Until:    timeOf(l.Until),
@@ -276,7 +276,7 @@ func (r *record) periods(node string) (periods []alertapi.Loss) {
 		n := len(periods)
 		switch {
 		case n > 0 && isOneRestore(periods[n-1], l):
-			periods[n-1].Cause = alertapi.Restored
+			periods[n-1].Cause = alertsearch.Restored
 		case n == 0, n < maxPeriods && !r.continues(periods[n-1], l):
 			periods = append(periods, next)
 			continue
@@ -296,14 +296,14 @@ func (r *record) periods(node string) (periods []alertapi.Loss) {
 
 // isOneRestore reports whether a period and the next loss overlap, and are the two traces of a restore:
 // the files that its backup lacks, and the time after the backup.
-func isOneRestore(period alertapi.Loss, l loss) bool {
-	causes := []alertapi.Cause{period.Cause, l.Cause}
-	hasBoth := slices.Contains(causes, alertapi.Vanished) && slices.Contains(causes, alertapi.Restored)
+func isOneRestore(period alertsearch.Loss, l loss) bool {
+	causes := []alertsearch.Cause{period.Cause, l.Cause}
+	hasBoth := slices.Contains(causes, alertsearch.Vanished) && slices.Contains(causes, alertsearch.Restored)
 	return hasBoth && period.Accepted == l.Accepted && l.From <= period.Until.UnixMilli()
 }
 
 // continues reports whether l is of a period's kind, and the node has no alerts between the two.
-func (r *record) continues(period alertapi.Loss, l loss) bool {
+func (r *record) continues(period alertsearch.Loss, l loss) bool {
 	liesBetween := func(f file) bool { return f.Last.Time > period.Until.UnixMilli() && f.First < l.From }
 	return period.Cause == l.Cause && period.Accepted == l.Accepted && !slices.ContainsFunc(r.Files, liesBetween)
 }

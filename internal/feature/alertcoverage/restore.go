@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/statefile"
 )
@@ -75,7 +75,7 @@ func (r *Restore) isNewsTo(known *record) bool {
 }
 
 func (r *Restore) hasCaused(l loss) bool {
-	return l.Cause == alertapi.Restored && l.Until >= r.Restored.UnixMilli()
+	return l.Cause == alertsearch.Restored && l.Until >= r.Restored.UnixMilli()
 }
 
 // mayContinue reports whether f is another file that begins within the period of a file that was cut.

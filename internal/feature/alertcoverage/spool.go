@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 )
 
 // backlogMargin is the most by which a reported backlog can understate the real one.
@@ -40,5 +40,5 @@ func (r *record) waitingSince() int64 {
 // spoolLoss returns the loss that a node's spool has had since the record was made.
 func (r *record) spoolLoss(now spoolState) (_ loss, exists bool) {
 	exists = now.DamagedAt != 0 && now.DamagedAt != r.Spool.DamagedAt
-	return loss{From: min(r.waitingSince(), now.DamagedAt), Until: now.DamagedAt, Cause: alertapi.Unanalysed}, exists
+	return loss{From: min(r.waitingSince(), now.DamagedAt), Until: now.DamagedAt, Cause: alertsearch.Unanalysed}, exists
 }

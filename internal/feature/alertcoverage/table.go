@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sorted"
@@ -89,8 +89,8 @@ func (all records) commit(ctx context.Context, store *ledger.Store, saved record
 }
 
 // periods returns the losses of all nodes, sorted by node and time. The result isn't nil.
-func (all records) periods() []alertapi.Loss {
-	periods := make([]alertapi.Loss, 0, len(all))
+func (all records) periods() []alertsearch.Loss {
+	periods := make([]alertsearch.Loss, 0, len(all))
 	for _, node := range sorted.Keys(all) {
 		periods = append(periods, all[node].periods(node)...)
 	}
@@ -99,7 +99,7 @@ func (all records) periods() []alertapi.Loss {
 
 // Stored returns the losses that the stopped node in home knew as a master. It ignores a
 // damaged table, which the node reports when it starts.
-func Stored(home string) []alertapi.Loss {
+func Stored(home string) []alertsearch.Loss {
 	dir, err := confine.Open(home)
 	if err != nil {
 		return nil

@@ -18,8 +18,8 @@ import (
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/sorted"
@@ -107,7 +107,7 @@ func (f *Files) write(name string, content []byte) error {
 		return err
 	}
 	if len(content) == 0 {
-		removal.Announce(f.Home, name)
+		deletemark.Announce(f.Home, name)
 	}
 	if content == nil {
 		if isBelow(name, []string{layout.ListsDir}) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 )
@@ -51,10 +51,10 @@ type period struct {
 }
 
 // counts asks an agent for its counters since the start of its log collector.
-func (a Agents) counts(ctx context.Context, id string) (drops.Counts, error) {
+func (a Agents) counts(ctx context.Context, id string) (agentdrops.Counts, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	c := drops.Counts{Logs: map[string]drops.Count{}}
+	c := agentdrops.Counts{Logs: map[string]agentdrops.Count{}}
 	request := "logcollector getstate"
 	for i := range maxPages {
 		answer, err := a.Ask(ctx, id, []byte(request))
@@ -81,13 +81,13 @@ func (a Agents) counts(ctx context.Context, id string) (drops.Counts, error) {
 	return c, nil
 }
 
-func (p *period) addTo(c *drops.Counts) {
+func (p *period) addTo(c *agentdrops.Counts) {
 	c.Start = cmp.Or(c.Start, shorten(p.Start))
 	for _, f := range p.Files {
 		for _, target := range f.Targets {
 			isOurs := target.Name == "agent" // other targets are sockets on the agent's machine
-			if isOurs && target.Drops > 0 && len(c.Logs) < drops.MaxLogs {
-				c.Logs[shorten(f.Location)] = drops.Count{Lines: f.Events, Drops: target.Drops}
+			if isOurs && target.Drops > 0 && len(c.Logs) < agentdrops.MaxLogs {
+				c.Logs[shorten(f.Location)] = agentdrops.Count{Lines: f.Events, Drops: target.Drops}
 			}
 		}
 	}
@@ -103,7 +103,7 @@ func shorten(name string) string {
 }
 
 // fingerprint returns a number that changes with the drops. It is 0 if there are none.
-func fingerprint(c drops.Counts) (sum uint64) {
+func fingerprint(c agentdrops.Counts) (sum uint64) {
 	for name, count := range c.Logs {
 		line := fmt.Appendln(nil, c.Start, name, count.Drops)
 		sum += 1 + uint64(crc32.ChecksumIEEE(line))
@@ -112,7 +112,7 @@ func fingerprint(c drops.Counts) (sum uint64) {
 }
 
 // Event returns the event that announces a loss.
-func Event(loss drops.Loss) event.Health {
+func Event(loss agentdrops.Loss) event.Health {
 	var lines uint64
 	var worst string
 	for _, name := range sorted.Keys(loss.Logs) {
@@ -128,6 +128,6 @@ func Event(loss drops.Loss) event.Health {
 		Detail: fmt.Sprintf("Its queue was full, because it had no connection or its logs grew too fast. "+
 			"The lines won't be analysed; %d of them are in %s.",
 			loss.Logs[worst], worst),
-		Remedy: drops.Remedy,
+		Remedy: agentdrops.Remedy,
 	}
 }

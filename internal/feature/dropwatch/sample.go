@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/listener"
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 )
 
 const (
@@ -76,12 +76,12 @@ func (a Agents) settings(ctx context.Context, id string) *settings {
 	return s
 }
 
-// Sample is a drops.Sampler.
-func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
+// Sample is a agentdrops.Sampler.
+func (a Agents) Sample(ctx context.Context) (sample agentdrops.Sample) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()
 	busiest := top[listener.Activity]{
-		limit:  drops.SampleSize,
+		limit:  agentdrops.SampleSize,
 		weight: func(x listener.Activity) uint64 { return uint64(x.Rate) },
 	}
 	for agent := range a.All {
@@ -105,7 +105,7 @@ func (a Agents) Sample(ctx context.Context) (sample drops.Sample) {
 		sample.Answered++
 		limit := answers[i].limit()
 		if agent.UDP || limit < max(agent.Rate, safeRate) {
-			sample.Risks = append(sample.Risks, drops.Risk{
+			sample.Risks = append(sample.Risks, agentdrops.Risk{
 				ID:    agent.ID,
 				Name:  agent.Name,
 				Rate:  agent.Rate,

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/agents/link/listener"
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -45,7 +45,7 @@ type Agents struct {
 // Watcher asks the agents that may have dropped lines, and reports the counters that have changed.
 type Watcher struct {
 	Agents
-	Report   func(context.Context, drops.Report) error
+	Report   func(context.Context, agentdrops.Report) error
 	Interval time.Duration // between rounds; 0 for the default
 	Log      *slog.Logger
 
@@ -123,7 +123,7 @@ func (w *Watcher) check(ctx context.Context, q question) error {
 	case err != nil:
 		return err
 	case sum != s.reported:
-		if err := w.report(ctx, drops.Report{ID: q.ID, Name: q.Name, Counts: counts}); err != nil {
+		if err := w.report(ctx, agentdrops.Report{ID: q.ID, Name: q.Name, Counts: counts}); err != nil {
 			return err
 		}
 		s.reported = sum
@@ -134,7 +134,7 @@ func (w *Watcher) check(ctx context.Context, q question) error {
 	return nil
 }
 
-func (w *Watcher) report(ctx context.Context, r drops.Report) error {
+func (w *Watcher) report(ctx context.Context, r agentdrops.Report) error {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	w.reporting.Lock()

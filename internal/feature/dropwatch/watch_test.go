@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/listener"
-	"testudo/internal/cluster/exchange/drops"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/testkit/pairtest"
 )
 
@@ -54,7 +54,7 @@ func TestWatcher_AsksAfterAConnectionOrABurst(t *testing.T) {
 		agents.All = func(yield func(listener.Activity) bool) {
 			yield(listener.Activity{Peer: listener.Peer{Connection: connection.Load()}, Events: events.Load()})
 		}
-		report := func(context.Context, drops.Report) error {
+		report := func(context.Context, agentdrops.Report) error {
 			if reports.Add(1) == 1 {
 				return errors.New("no master")
 			}
@@ -159,7 +159,7 @@ func FuzzAnswer(f *testing.F) {
 		agents := fleetOf(1, func(_, _ string) string { return answer + " " })
 		counts, _ := agents.counts(t.Context(), "0")
 		for name := range counts.Logs {
-			if len(name) > maxName || len(counts.Logs) > drops.MaxLogs {
+			if len(name) > maxName || len(counts.Logs) > agentdrops.MaxLogs {
 				t.Fatalf("%d logs, such as %q", len(counts.Logs), name)
 			}
 		}

@@ -12,8 +12,8 @@ import (
 
 	"testudo/internal/agents/vulnerability/feed"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/owned"
 )
 
 // While the node is busy, an import pauses after each turn of work. A user waits for the import, so
@@ -45,7 +45,7 @@ func Import(ctx context.Context, node Sender, scratch string, inputs []feed.Inpu
 	defer previous.Close()
 
 	compiled := filepath.Join(scratch, "compiled")
-	if err := owned.Mkdir(compiled, 0o700); err != nil {
+	if err := fileowner.Mkdir(compiled, 0o700); err != nil {
 		return nil, err
 	}
 	infos, err := feed.Compile(ctx, compiled, inputs, feed.Options{Previous: previous, Rest: node.pauseIfBusy})
@@ -86,7 +86,7 @@ func (d directory) send(_ context.Context, r Request) (Answer, error) {
 	case OpRead:
 		return readChunk(os.Open, string(d), r)
 	case OpWrite:
-		return Answer{}, writeAt(owned.OpenFile, string(d), r)
+		return Answer{}, writeAt(fileowner.OpenFile, string(d), r)
 	}
 	return Answer{}, nil
 }

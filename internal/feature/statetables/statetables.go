@@ -11,8 +11,8 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/cluster/exchange/agentcopy"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/authority"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
@@ -47,8 +47,8 @@ func All() ledger.Declarations {
 		sourcewatch.Table,
 		healthalert.Table,
 		healthalert.OwnTable,
-		drops.Table,
-		drops.OwnTable,
+		agentdrops.Table,
+		agentdrops.OwnTable,
 		monitor.Table,
 		ledger.GapsTable,
 		feedsync.State,

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // Format of the cache file; all numbers are little-endian:
@@ -98,7 +98,7 @@ func (t *Tree) replaceCache() error {
 	}
 	defer dir.Close()
 	temporary := temporaryName(name)
-	f, err := owned.Inherit().OpenFile(dir, temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, cacheMode)
+	f, err := fileowner.Inherit().OpenFile(dir, temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, cacheMode)
 	if err != nil {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // dirMode is the mode of every directory that is created.
@@ -18,7 +18,7 @@ const dirMode = 0o770
 // makeDir creates a directory. It sets the mode to dirMode, regardless of the umask.
 // If that fails, it removes the directory again.
 func (t *Tree) makeDir(parent confine.Dir, name string) error {
-	if err := owned.Inherit().Mkdir(parent, name, dirMode); err != nil {
+	if err := fileowner.Inherit().Mkdir(parent, name, dirMode); err != nil {
 		return err
 	}
 	dir, err := parent.OpenFile(name, os.O_RDONLY|syscall.O_DIRECTORY, 0)
@@ -35,7 +35,7 @@ func (t *Tree) makeDir(parent confine.Dir, name string) error {
 // It returns the file's stamp. After an error the caller must remove the file.
 func (t *Tree) createFile(dir *os.Root, name string, mode fs.FileMode, write func(*os.File) error) (_ stamp, err error) {
 	// O_NONBLOCK saves the four fcntl calls that package os makes otherwise.
-	f, err := owned.Inherit().OpenFile(dir, name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, 0o600)
+	f, err := fileowner.Inherit().OpenFile(dir, name, os.O_WRONLY|os.O_CREATE|os.O_EXCL|syscall.O_NONBLOCK, 0o600)
 	if err != nil {
 		return stamp{}, withoutPath(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"testudo/internal/files/manifest"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // Stage is a temporary directory that holds files from the master until Apply moves
@@ -81,7 +81,7 @@ func openOrMake(dir string) (*os.Root, error) {
 		return nil, err
 	}
 	defer above.Close()
-	if err := owned.Inherit().Mkdir(above, filepath.Base(dir), dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := fileowner.Inherit().Mkdir(above, filepath.Base(dir), dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	return above.OpenRoot(filepath.Base(dir))

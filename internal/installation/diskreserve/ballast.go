@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
 )
 
 const (
@@ -88,7 +88,7 @@ func shrink(home string, space Space, keep int64) error {
 
 // change opens the ballast for edit. It refuses links, because root may be the caller.
 func change(home string, edit func(*os.File) error) error {
-	file, err := owned.OpenFile(filepath.Join(home, layout.Reserve), os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o640)
+	file, err := fileowner.OpenFile(filepath.Join(home, layout.Reserve), os.O_RDWR|os.O_CREATE|unix.O_NOFOLLOW, 0o640)
 	if err != nil {
 		return err
 	}

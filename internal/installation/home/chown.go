@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // ChownToNode gives the home's Owner the files that the node must write, but that belong to root;
@@ -40,7 +40,7 @@ func ChownToNode(cfg *config.Config) error {
 	}
 	c := chowner{root: root, to: to}
 	top, err := root.Stat(".")
-	isUsersHome := err == nil && isOrdinary(to) && owned.Of(top).UID == to.UID
+	isUsersHome := err == nil && isOrdinary(to) && fileowner.Of(top).UID == to.UID
 	if isUsersHome {
 		c.giveLeftovers()
 	}
@@ -78,7 +78,7 @@ func openRuleset(dir string, gid int) {
 	defer root.Close()
 	names, _ := fs.Glob(root.FS(), "*")
 	for _, name := range append(names, ".") {
-		if info, err := root.Lstat(name); err == nil && info.IsDir() && owned.Of(info).GID == gid {
+		if info, err := root.Lstat(name); err == nil && info.IsDir() && fileowner.Of(info).GID == gid {
 			_ = root.Chmod(name, info.Mode()|0o020)
 		}
 	}
@@ -87,7 +87,7 @@ func openRuleset(dir string, gid int) {
 // chowner changes the owner of files in one home.
 type chowner struct {
 	root     confine.Dir
-	to       owned.Owner
+	to       fileowner.Owner
 	alsoFrom int             // a user whose files are given away like root's
 	skip     map[string]bool // has the absolute paths at which a walk stops
 }
@@ -163,7 +163,7 @@ func (c chowner) give(dir confine.Dir, name string) error {
 	if err != nil {
 		return err
 	}
-	from := owned.Of(info).UID
+	from := fileowner.Of(info).UID
 	if from != 0 && from != c.alsoFrom {
 		return nil
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -49,7 +49,7 @@ func TestChownToNode(t *testing.T) {
 	root, err := Open(dir)
 	check.Must(t, err)
 	defer root.Close()
-	h := chowner{root: root, to: owned.Owner{UID: 4711, GID: 4712}}
+	h := chowner{root: root, to: fileowner.Owner{UID: 4711, GID: 4712}}
 	if err := h.giveRows(false); err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ossecxml"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 const goodKey = "0123456789abcdefghijklmnopqrstuv"
@@ -105,7 +105,7 @@ func TestInit_CompleteHome(t *testing.T) {
 		if !mine {
 			want.UID = 0
 		}
-		if got := owned.Of(info); os.Geteuid() == 0 && got != want {
+		if got := fileowner.Of(info); os.Geteuid() == 0 && got != want {
 			t.Errorf("%s belongs to %v, want %v", name, got, want)
 		}
 	}

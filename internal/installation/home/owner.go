@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lowport"
-	"testudo/internal/platform/owned"
 )
 
 // Open opens the home in dir. Everything that the result creates belongs to the home's Owner,
@@ -21,27 +21,27 @@ func Open(dir string) (confine.Dir, error) {
 	if err != nil {
 		return nil, err
 	}
-	return confine.With(root, owned.For(Owner(dir))), nil
+	return confine.With(root, fileowner.For(Owner(dir))), nil
 }
 
 // Owner returns the user and group to whom the node's files in dir belong: the ordinary user whose
 // home it is, else Account, else root.
 //
 //nolint:gosec // the operator chooses the home
-func Owner(dir string) owned.Owner {
+func Owner(dir string) fileowner.Owner {
 	usual := account()
 	info, err := os.Stat(dir)
 	if err != nil {
 		return usual
 	}
-	top := owned.Of(info)
+	top := fileowner.Of(info)
 	// The databases tell who uses a home: root may have filled a user's directory, and a user may
 	// have filled root's volume.
 	owner := top
 	if info, err := os.Stat(filepath.Join(dir, layout.DatabaseDir)); err == nil {
-		owner = owned.Of(info)
+		owner = fileowner.Of(info)
 	}
-	isPackaged := !usual.IsRoot() && top == owned.Owner{GID: usual.GID}
+	isPackaged := !usual.IsRoot() && top == fileowner.Owner{GID: usual.GID}
 	isForeign := !top.IsRoot() && top.UID != owner.UID // a link must not let one user act as another
 	if owner.IsRoot() || owner.UID == usual.UID || isPackaged || isForeign {
 		return usual
@@ -55,16 +55,16 @@ func Owner(dir string) owned.Owner {
 }
 
 // account returns the user and group of Account, or root if they don't exist.
-func account() owned.Owner {
+func account() fileowner.Owner {
 	if uid, gid, ok := Identity(); ok {
-		return owned.Owner{UID: uid, GID: gid}
+		return fileowner.Owner{UID: uid, GID: gid}
 	}
-	return owned.Owner{}
+	return fileowner.Owner{}
 }
 
 // isOrdinary reports whether a user owns all files of their home. Account shares its home
 // with root.
-func isOrdinary(owner owned.Owner) bool { return !owner.IsRoot() && owner != account() }
+func isOrdinary(owner fileowner.Owner) bool { return !owner.IsRoot() && owner != account() }
 
 // ForNode returns a view of an open home in which root gives everything that it writes to the
 // node, even in root's own directories.
@@ -80,18 +80,18 @@ func viewFor(root confine.Dir, forNode bool) confine.Dir {
 	case owner.IsRoot() || os.Geteuid() != 0:
 		return root
 	case isOrdinary(owner):
-		return confine.With(root, owned.By(owner))
+		return confine.With(root, fileowner.By(owner))
 	case !forNode:
 		owner.UID = 0
 	}
-	return confine.With(root, owned.By(owner).Required())
+	return confine.With(root, fileowner.By(owner).Required())
 }
 
 // claimTop gives the home's own directory the owner of a view. It does nothing unless the process
 // is root.
 func claimTop(view confine.Dir) error {
 	owner := confine.PolicyOf(view).Owner()
-	if owner == (owned.Owner{}) || os.Geteuid() != 0 {
+	if owner == (fileowner.Owner{}) || os.Geteuid() != 0 {
 		return nil
 	}
 	return view.Chown(".", owner.UID, owner.GID)
@@ -102,7 +102,7 @@ func claimTop(view confine.Dir) error {
 func CreateExport(dir, path string) (*os.File, error) {
 	const flag = os.O_RDWR | os.O_CREATE | os.O_EXCL
 	if IsInUsersHome(dir, path) {
-		return owned.OpenFile(path, flag, 0o600)
+		return fileowner.OpenFile(path, flag, 0o600)
 	}
 	return os.OpenFile(path, flag, 0o600)
 }
@@ -128,7 +128,7 @@ func NodeIdentity(dir string) (uid, gid int, ok bool) {
 
 // Become drops root's privileges permanently. It does nothing unless the process is root and the
 // user to isn't.
-func Become(to owned.Owner) error {
+func Become(to fileowner.Owner) error {
 	if to.IsRoot() || os.Geteuid() != 0 {
 		return nil
 	}

@@ -7,15 +7,15 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
 
 func TestOwner(t *testing.T) {
 	need.Root.Require(t)
-	user, other, root := owned.Owner{UID: 4711, GID: 4712}, owned.Owner{UID: 4713, GID: 4714}, owned.Owner{}
-	for name, c := range map[string]struct{ top, databases, want owned.Owner }{
+	user, other, root := fileowner.Owner{UID: 4711, GID: 4712}, fileowner.Owner{UID: 4713, GID: 4714}, fileowner.Owner{}
+	for name, c := range map[string]struct{ top, databases, want fileowner.Owner }{
 		"a user's home":                       {user, user, user},
 		"root's home":                         {root, root, account()},
 		"a user's directory that root filled": {user, root, account()},
@@ -50,7 +50,7 @@ func TestHandOver_Leftovers(t *testing.T) {
 	for name, uid := range want {
 		info, err := os.Stat(in(name))
 		check.Must(t, err)
-		if got := owned.Of(info).UID; got != uid {
+		if got := fileowner.Of(info).UID; got != uid {
 			t.Errorf("%s belongs to %d, want %d", name, got, uid)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -180,7 +180,7 @@ func (h *Holder) Save(i Identity) error {
 		return err
 	}
 	defer func() { _ = root.Close() }()
-	if err := owned.Inherit().MkdirAll(root, filepath.Dir(Path), 0o750); err != nil { // a witness may have no such directory yet
+	if err := fileowner.Inherit().MkdirAll(root, filepath.Dir(Path), 0o750); err != nil { // a witness may have no such directory yet
 		return err
 	}
 	if err := atomicfile.Write(root, Path, i.Text(), atomicfile.Options{Mode: Mode, Sync: true}); err != nil {

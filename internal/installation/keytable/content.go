@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // MaxID is the highest agent id that enrolment assigns: eight digits.
@@ -35,9 +35,9 @@ type content struct {
 	starts  []uint32 // offset of each line
 	kinds   []Kind
 	indexes [fields]index
-	summary Summary         // without Size, Unterminated and Checksum
-	lines   bucketsum.Table // checksums of the lines that aren't Dead, wherever they are
-	places  bucketsum.Table // checksums of all lines with their offsets
+	summary Summary       // without Size, Unterminated and Checksum
+	lines   setdiff.Table // checksums of the lines that aren't Dead, wherever they are
+	places  setdiff.Table // checksums of all lines with their offsets
 }
 
 // view returns data as a string without copying it. The string must not outlive a change of data.
@@ -97,9 +97,9 @@ func (c *content) reindex(f Field, last int) {
 
 // count adds a line to the sums and counts if n is 1, and removes it if n is -1.
 func (c *content) count(at int, text string, kind Kind, n int) {
-	change := bucketsum.Add[string]
+	change := setdiff.Add[string]
 	if n < 0 {
-		change = bucketsum.Remove[string]
+		change = setdiff.Remove[string]
 	}
 	change(&c.places, at, text)
 	switch kind {

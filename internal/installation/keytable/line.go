@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // Kind classifies a line of client.keys.
@@ -78,7 +78,7 @@ func idOf(text string) agent.ID {
 }
 
 // BucketOf returns the record number under which Text.Sums counts a line.
-func BucketOf(text string) int { return int(idOf(text)) % bucketsum.Buckets }
+func BucketOf(text string) int { return int(idOf(text)) % setdiff.Buckets }
 
 // BareAddress returns an address from client.keys without its prefix length.
 func BareAddress(address string) string {

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // Text is the content of client.keys, in the form of agent.CleanKeys. One goroutine may change it
@@ -74,7 +74,7 @@ func (t *Text) Summary() Summary {
 }
 
 // Sums returns the sums of the lines that aren't Dead, each under the number BucketOf gives it.
-func (t *Text) Sums() *bucketsum.Table {
+func (t *Text) Sums() *setdiff.Table {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return new(t.c.lines)

@@ -16,8 +16,8 @@ import (
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/lab/poll"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/objectstore"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/terminal"
 )
 
@@ -86,7 +86,7 @@ func useBucket(n *localcluster.Node, server *mocks3.Server, interval time.Durati
 }
 
 func appendTo(path string, text []byte) error {
-	f, err := owned.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
+	f, err := fileowner.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o640)
 	if err != nil {
 		return err
 	}

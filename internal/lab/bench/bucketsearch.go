@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/lab/mocks3"
 	"testudo/internal/platform/confine"
 )
@@ -153,7 +153,7 @@ func (s *BucketSearch) search(ctx context.Context, b *searchBench, server *mocks
 	before := server.Counts()
 	for i := range ms {
 		began := time.Now()
-		n, err := b.count(ctx, alertapi.Query{Text: rareWord, Rows: 50, Count: true})
+		n, err := b.count(ctx, alertsearch.Query{Text: rareWord, Rows: 50, Count: true})
 		if err != nil {
 			return err
 		}

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
@@ -52,22 +52,22 @@ type SearchRun struct {
 // timedSearch is a query, with the number of matches that it must count.
 type timedSearch struct {
 	name  string
-	query alertapi.Query
+	query alertsearch.Query
 	want  func(h *searchHistory) int // nil if any number above 0 is right
 }
 
 var (
 	everyAlert = func(h *searchHistory) int { return h.alerts }
-	fullScan   = alertapi.Query{Text: "*" + rareWord[1:] + "*", Rows: 50, Count: true}
+	fullScan   = alertsearch.Query{Text: "*" + rareWord[1:] + "*", Rows: 50, Count: true}
 
 	timedSearches = []timedSearch{
-		{"counts over time", alertapi.Query{Bars: 100}, everyAlert},
-		{"top rules", alertapi.Query{Top: []string{"rule"}, Values: 10}, everyAlert},
-		{"a rare word", alertapi.Query{Text: rareWord, Rows: 50, Count: true}, func(h *searchHistory) int { return h.days }},
-		{"groups, as on the page", alertapi.Query{Bars: 100, Groups: 50}, everyAlert},
+		{"counts over time", alertsearch.Query{Bars: 100}, everyAlert},
+		{"top rules", alertsearch.Query{Top: []string{"rule"}, Values: 10}, everyAlert},
+		{"a rare word", alertsearch.Query{Text: rareWord, Rows: 50, Count: true}, func(h *searchHistory) int { return h.days }},
+		{"groups, as on the page", alertsearch.Query{Bars: 100, Groups: 50}, everyAlert},
 		{"scan: part of a word", fullScan, func(h *searchHistory) int { return h.days }},
-		{"scan: two common words", alertapi.Query{Text: "failed root", Rows: 50, Count: true}, nil},
-		{"scan: top addresses", alertapi.Query{Top: []string{"data.srcip"}, Values: 10}, everyAlert},
+		{"scan: two common words", alertsearch.Query{Text: "failed root", Rows: 50, Count: true}, nil},
+		{"scan: top addresses", alertsearch.Query{Top: []string{"data.srcip"}, Values: 10}, everyAlert},
 	}
 )
 
@@ -162,11 +162,11 @@ func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
 
 // count runs a search over the earlier days. Each call has its own Cluster and its own time, so
 // that no answer is reused.
-func (b *searchBench) count(ctx context.Context, q alertapi.Query) (int, error) {
+func (b *searchBench) count(ctx context.Context, q alertsearch.Query) (int, error) {
 	time.Sleep(time.Until(time.Now().Truncate(time.Millisecond).Add(time.Millisecond)))
 	q.Since, q.Until = b.history.start().Format(time.RFC3339), b.history.end.Format(time.RFC3339)
-	cluster := alertapi.NewCluster(alertapi.ClusterConfig{Node: b.node.Name, Calls: b})
-	found, err := cluster.Finish(ctx, alertapi.User{Permissions: rbac.All()}, q, nil)
+	cluster := alertsearch.NewCluster(alertsearch.ClusterConfig{Node: b.node.Name, Calls: b})
+	found, err := cluster.Finish(ctx, alertsearch.User{Permissions: rbac.All()}, q, nil)
 	if err != nil {
 		return 0, err
 	}

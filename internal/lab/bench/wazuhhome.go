@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // wazuhConf leaves everything but the address at the values of a new manager. It takes the port
@@ -104,7 +104,7 @@ func (w *wazuhCopy) ownLike(model string) error {
 	if err != nil {
 		return fmt.Errorf("find Wazuh's account: %w", err)
 	}
-	owner := owned.Of(info)
+	owner := fileowner.Of(info)
 	root, err := os.OpenRoot(w.home)
 	if err != nil {
 		return err

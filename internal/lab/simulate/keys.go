@@ -14,8 +14,8 @@ import (
 
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/unixsock"
@@ -166,7 +166,7 @@ const removeTries = 10
 // directory holds other files, it is kept and the result is false.
 func removeGroup(root confine.Dir, group string) (removed bool, err error) {
 	dir := filepath.Join(layout.SharedDir, group)
-	removal.Announce(root, filepath.Join(dir, "agent.conf"))
+	deletemark.Announce(root, filepath.Join(dir, "agent.conf"))
 	for range removeTries { // retry, because a node may be recreating merged.mg right now
 		for _, name := range []string{layout.MergedName, "agent.conf"} {
 			if err := root.Remove(filepath.Join(dir, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {

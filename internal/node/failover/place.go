@@ -8,8 +8,8 @@ import (
 
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/statefile"
 )
 
@@ -115,7 +115,7 @@ func (p place) follow(dir confine.Dir, saved string, log *slog.Logger, save func
 
 // followMachine is place.follow for the current place. It creates dir if necessary.
 func followMachine(dir, bind, saved string, log *slog.Logger, save func(address string) error) (string, error) {
-	if err := owned.MkdirAll(dir, 0o750); err != nil {
+	if err := fileowner.MkdirAll(dir, 0o750); err != nil {
 		return "", err
 	}
 	root, err := confine.Open(dir)

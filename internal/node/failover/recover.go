@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // promote makes this node the master without a majority.
@@ -68,9 +68,9 @@ func (c *Controller) backup(ctx context.Context, own *replica.Replica, path stri
 		defer close(written)
 		w.CloseWithError(own.Backup(ctx, w))
 	}()
-	policy := owned.ByCreator() // the owner of any other directory must not get the secrets
+	policy := fileowner.ByCreator() // the owner of any other directory must not get the secrets
 	if home.IsInUsersHome(c.cfg.Node.Home, path) {
-		policy = owned.Inherit()
+		policy = fileowner.Inherit()
 	}
 	options := atomicfile.Options{Mode: 0o600, Sync: true}
 	_, err = atomicfile.WriteFrom(confine.With(dir, policy), filepath.Base(path), r, options)

@@ -14,10 +14,10 @@ import (
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/noderestart"
 	"testudo/internal/cluster/exchange/sharedkey"
@@ -160,11 +160,11 @@ var table = map[string]row{
 	Export.Name:               fixed(change(sensitive("Export agents' keys"), admin)),
 
 	// The doctor's report names weak passwords and unprotected files.
-	Doctor.Name:            typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),
-	Setup.Name:             typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
-	drops.Command.Name:     typed(drops.Command, "", func(drops.Request) rule { return read(agents) }),
-	Import.Name:            typed(Import, "keys", func(Keys) rule { return change(routine("Import agents"), admin) }),
-	sharedkey.Command.Name: typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(access("Rotate shared key"), admin) }),
+	Doctor.Name:             typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),
+	Setup.Name:              typed(Setup, "", func(agentsetup.Options) rule { return local(nodes) }),
+	agentdrops.Command.Name: typed(agentdrops.Command, "", func(agentdrops.Request) rule { return read(agents) }),
+	Import.Name:             typed(Import, "keys", func(Keys) rule { return change(routine("Import agents"), admin) }),
+	sharedkey.Command.Name:  typed(sharedkey.Command, "key", func(sharedkey.Request) rule { return change(access("Rotate shared key"), admin) }),
 	Logtest.Name: typed(Logtest, "message", func(Test) rule { // an explanation quotes the ruleset
 		return step(slices.Concat([]need{{"logtest:run", "*:*", "*"}}, ruleset))
 	}),
@@ -277,7 +277,7 @@ var table = map[string]row{
 
 // socketOnly lists the commands of the local socket that are left out of table on purpose.
 var socketOnly = []string{
-	alertsearch.Command.Name,       // it ignores permissions; users have the operations below /alerts
+	searchapi.Command.Name,         // it ignores permissions; users have the operations below /alerts
 	sourcewatch.Command.Name,       // likewise; users have /sources
 	drain.UploadCommand.Name,       // only a backup needs it
 	statusview.ReceiptCommand.Name, // only local commands deliver alerts

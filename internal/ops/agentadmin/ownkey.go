@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // NameFromHost removes the characters that agent names don't allow from a host
@@ -53,7 +53,7 @@ func CheckKeyFile(path string) error {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return errors.New("not a regular file")
 	}
-	probe, err := owned.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
+	probe, err := fileowner.CreateTemp(filepath.Dir(path), ".enrol-*.tmp")
 	if err != nil {
 		return err
 	}

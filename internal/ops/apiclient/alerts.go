@@ -11,16 +11,16 @@ import (
 	"strings"
 
 	"testudo/api/client"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 )
 
 // Alerts is like [ctl.Client.Alerts], but a refusal is a *client.Error.
-func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+func (c Cluster) Alerts(ctx context.Context, r searchapi.Request) (*searchapi.Answer, error) {
 	path := "/alerts/" + string(r.Operation)
 	switch r.Operation {
-	case alertsearch.List:
+	case searchapi.List:
 		path = "/alerts"
-	case alertsearch.Get:
+	case searchapi.Get:
 		path = "/alerts/" + url.PathEscape(r.Reference)
 	default:
 	}
@@ -43,7 +43,7 @@ func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearc
 			query.Set(name, strconv.Itoa(value))
 		}
 	}
-	flags := map[string]bool{"archives": r.Archives, "progress": r.Progress, "wait_for_complete": r.Operation == alertsearch.Get}
+	flags := map[string]bool{"archives": r.Archives, "progress": r.Progress, "wait_for_complete": r.Operation == searchapi.Get}
 	for name, value := range flags {
 		if value {
 			query.Set(name, "true")
@@ -59,7 +59,7 @@ func (c Cluster) Alerts(ctx context.Context, r alertsearch.Request) (*alertsearc
 	case err != nil:
 		return nil, err
 	}
-	var answer struct{ Data alertsearch.Answer }
+	var answer struct{ Data searchapi.Answer }
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return nil, fmt.Errorf("read the answer to GET %s: %w", path, err)
 	}

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"testing"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
@@ -155,7 +155,7 @@ func TestRestore_LinkedDatabase(t *testing.T) {
 }
 
 func TestViewFor_Program(t *testing.T) {
-	r := restorer{archive: &Contents{}, owner: owned.Owner{UID: 900}, forRoot: new(os.Root), forNode: new(os.Root)}
+	r := restorer{archive: &Contents{}, owner: fileowner.Owner{UID: 900}, forRoot: new(os.Root), forNode: new(os.Root)}
 	for archived, want := range map[int]bool{0: true, 65532: true, 900: false} {
 		if got := r.viewFor("active-response/bin/a", &tar.Header{Uid: archived}) == r.forRoot; got != want {
 			t.Errorf("a program of %d goes to root: %t, want %t", archived, got, want)

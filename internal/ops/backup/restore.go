@@ -27,9 +27,9 @@ import (
 	"testudo/internal/ops/daymerge"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sorted"
 )
 
@@ -82,7 +82,7 @@ type restorer struct {
 	root     confine.Dir
 	forRoot  confine.Dir // views of root
 	forNode  confine.Dir
-	owner    owned.Owner // of the home
+	owner    fileowner.Owner // of the home
 	days     *daymerge.Merge
 	pending  map[string]bool // the archive's files that are still to write
 	replaced []string
@@ -237,7 +237,7 @@ func (r *restorer) checkLinks() error {
 // isUsersLink reports whether a file is a symbolic link that doesn't belong to root.
 func isUsersLink(file string) bool {
 	info, err := os.Lstat(file) //nolint:gosec // it only looks at the file
-	return err == nil && info.Mode().Type() == fs.ModeSymlink && !owned.Of(info).IsRoot()
+	return err == nil && info.Mode().Type() == fs.ModeSymlink && !fileowner.Of(info).IsRoot()
 }
 
 func (r *restorer) exists(name string) bool {

@@ -4,16 +4,16 @@ import (
 	"context"
 	"errors"
 
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 )
 
-// Alerts has the node search the alerts of its cluster. The error is an *alertsearch.Refusal
+// Alerts has the node search the alerts of its cluster. The error is an *searchapi.Refusal
 // if the request has no answer, and ErrTooOld if the node lacks the command.
-func (c *Client) Alerts(ctx context.Context, request alertsearch.Request) (*alertsearch.Answer, error) {
+func (c *Client) Alerts(ctx context.Context, request searchapi.Request) (*searchapi.Answer, error) {
 	if c.IsRemote() {
 		return c.remote.Alerts(ctx, request)
 	}
-	reply, err := Send(ctx, c, alertsearch.Command, request)
+	reply, err := Send(ctx, c, searchapi.Command, request)
 	switch {
 	case err != nil:
 		return nil, err

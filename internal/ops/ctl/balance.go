@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/lifecycle"
@@ -78,7 +78,7 @@ const surveyTimeout = 5 * time.Second
 func (m *Mover) warnOfDrops(ctx context.Context, node string) {
 	asking, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
-	survey, err := Send(asking, m.Client, drops.Command, drops.Request{Node: node})
+	survey, err := Send(asking, m.Client, agentdrops.Command, agentdrops.Request{Node: node})
 	if err != nil {
 		m.Progress(fmt.Sprintf("Can't tell whether agents will drop log lines while they move: %s.", err))
 		return
@@ -90,7 +90,7 @@ func (m *Mover) warnOfDrops(ctx context.Context, node string) {
 		return
 	}
 	m.Progress("Warning: " + survey.Warning())
-	m.Progress(drops.Remedy)
+	m.Progress(agentdrops.Remedy)
 	if m.Grace > 0 {
 		m.Progress(fmt.Sprintf("Going on in %s. Until then, Ctrl-C leaves all agents where they are.", m.Grace))
 		lifecycle.Sleep(ctx, m.Grace)

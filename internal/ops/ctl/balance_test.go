@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/api/call/localsock"
+	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/balance"
-	"testudo/internal/cluster/exchange/drops"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
 )
@@ -128,10 +128,10 @@ func TestMover_CountsOmitRefusedAgents(t *testing.T) {
 }
 
 func TestMover_WarnsBeforeItMovesAgents(t *testing.T) {
-	survey := operator.Handle(drops.Command, func(context.Context, drops.Request) (drops.Survey, error) {
-		return drops.Survey{Nodes: []drops.Sample{{Risks: []drops.Risk{{ID: "007", Name: "web"}}}}}, nil
+	survey := operator.Handle(agentdrops.Command, func(context.Context, agentdrops.Request) (agentdrops.Survey, error) {
+		return agentdrops.Survey{Nodes: []agentdrops.Sample{{Risks: []agentdrops.Risk{{ID: "007", Name: "web"}}}}}, nil
 	})
-	m := &Mover{Client: New(serveHome(t, localsock.Commands{Operator: operator.Handlers{drops.Command.Name: survey}})), Grace: time.Minute}
+	m := &Mover{Client: New(serveHome(t, localsock.Commands{Operator: operator.Handlers{agentdrops.Command.Name: survey}})), Grace: time.Minute}
 	drain := func(ctx context.Context) error { return m.Drain(ctx, "a", false) }
 	for _, move := range []func(context.Context) error{drain, m.Rebalance} {
 		ctx, interrupt := context.WithCancel(t.Context())

@@ -11,7 +11,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/contract"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/errcode"
@@ -33,7 +33,7 @@ type Remote interface {
 	// Call is a Caller.
 	Call(ctx context.Context, op *contract.Operation, args Args) (Outcome, error)
 	// Alerts is like [Client.Alerts], but a refusal is a *client.Error.
-	Alerts(ctx context.Context, r alertsearch.Request) (*alertsearch.Answer, error)
+	Alerts(ctx context.Context, r searchapi.Request) (*searchapi.Answer, error)
 	// Sources does the work of sourcewatch.Command with the user's permissions.
 	Sources(ctx context.Context, r sourcewatch.Request) (source.List, error)
 }

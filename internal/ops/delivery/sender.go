@@ -16,7 +16,7 @@ import (
 	"testudo/internal/node/statusview"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // Sender sends alerts with the node's configuration, home and account.
@@ -72,7 +72,7 @@ func (s *Sender) tellNode(ctx context.Context, r forward.Receipt) {
 func (s *Sender) becomeNodeUser(dir string, stayRoot bool) error {
 	uid, gid, hasAccount := home.NodeIdentity(dir)
 	if !stayRoot {
-		if err := home.Become(owned.Owner{UID: uid, GID: gid}); err != nil {
+		if err := home.Become(fileowner.Owner{UID: uid, GID: gid}); err != nil {
 			return err
 		}
 	}

@@ -15,15 +15,15 @@ import (
 
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lazyregexp"
-	"testudo/internal/platform/owned"
 )
 
 // Process is the process of a running node, and what is needed to start it again.
 type Process struct {
 	dir      string
 	pid      int // 0 if it isn't visible here
-	owner    owned.Owner
+	owner    fileowner.Owner
 	unit     string // the systemd service whose main process it is, or ""
 	isDaemon bool   // "testudo node --daemon" has started it, with flags that Start can do without
 	isStale  bool   // its program has been replaced since, as by an upgrade
@@ -51,7 +51,7 @@ func FindProcess(ctx context.Context, dir string, caller Caller) (*Process, erro
 		p.owner.UID, p.owner.GID, _ = home.NodeIdentity(dir)
 		return p, nil //nolint:nilerr // the process is outside our pid namespace
 	}
-	p.owner = owned.Of(info)
+	p.owner = fileowner.Of(info)
 	program, _ := os.Readlink(proc + "/exe") // without these files, the node counts as one in the foreground
 	line, _ := os.ReadFile(proc + "/cmdline")
 	groups, _ := os.ReadFile(proc + "/cgroup")

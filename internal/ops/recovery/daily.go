@@ -12,8 +12,8 @@ import (
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/backup"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/objectstore/storeconfig"
-	"testudo/internal/platform/owned"
 )
 
 // SaveDaily makes the daily backup of the master in dir, which runs in this process.
@@ -49,7 +49,7 @@ func SaveDaily(ctx context.Context, dir string, job dailybackup.Job) (dailybacku
 func prepareScratch(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		return owned.MkdirAll(dir, 0o750)
+		return fileowner.MkdirAll(dir, 0o750)
 	}
 	for _, e := range entries {
 		info, err := e.Info()

@@ -16,9 +16,9 @@ import (
 	"testudo/internal/node"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/localnode"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sdnotify"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/status/export"
@@ -43,7 +43,7 @@ func (w *Witness) RunAsNode(ctx context.Context, stayRoot bool) error {
 			return err
 		}
 	}
-	if err := owned.MkdirAll(filepath.Join(w.Dir, layout.ClusterLogDir), 0o750); err != nil {
+	if err := fileowner.MkdirAll(filepath.Join(w.Dir, layout.ClusterLogDir), 0o750); err != nil {
 		return err
 	}
 	return w.run(ctx, logging.Options{

@@ -20,7 +20,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // joinPlan holds the steps of "testudo join" for one directory. Making the plan runs all checks
@@ -183,7 +183,7 @@ func setAsideElection(dir string) error {
 		return err
 	}
 	aside := filepath.Join(dir, beforeJoin, time.Now().Format("20060102-150405"))
-	if err := owned.MkdirAll(aside, 0o750); err != nil {
+	if err := fileowner.MkdirAll(aside, 0o750); err != nil {
 		return err
 	}
 	for _, entry := range entries {

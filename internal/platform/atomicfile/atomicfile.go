@@ -17,8 +17,8 @@ import (
 	"syscall"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // Options sets the mode and durability of a file.
@@ -80,13 +80,13 @@ func WriteFrom(root confine.Dir, name string, r io.Reader, o Options) (int64, er
 
 // policyFor chooses the owner of a file that replaces old, which may be nil. A file of root that
 // stops being readable by all counts as new, or the directory's user would be locked out.
-func policyFor(root confine.Dir, old fs.FileInfo, o Options) owned.Policy {
+func policyFor(root confine.Dir, old fs.FileInfo, o Options) fileowner.Policy {
 	policy := confine.PolicyOf(root)
 	if old == nil {
 		return policy
 	}
 	becomesPrivate := old.Mode()&0o004 != 0 && o.Mode != 0 && o.Mode&0o004 == 0
-	if becomesPrivate && owned.Of(old) == (owned.Owner{}) {
+	if becomesPrivate && fileowner.Of(old) == (fileowner.Owner{}) {
 		return policy
 	}
 	return policy.Replacing(old)
@@ -100,7 +100,7 @@ type fixedError struct {
 }
 
 // replace writes a temporary file and renames it. old is the file that it replaces, or nil.
-func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options, owner owned.Policy) (int64, error) {
+func replace(at confine.Place, r io.Reader, old fs.FileInfo, o Options, owner fileowner.Policy) (int64, error) {
 	isFixed := func(err error) bool {
 		return old != nil && (errors.Is(err, syscall.EBUSY) ||
 			(errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)) && at.IsElsewhere())
@@ -175,7 +175,7 @@ func fill(file *os.File, r io.Reader, old fs.FileInfo, o Options) (n int64, err 
 
 // create creates a temporary file beside name. It doesn't retry, because a collision of
 // the random name is practically impossible.
-func create(root confine.Dir, name string, owner owned.Policy) (file *os.File, temporary string, err error) {
+func create(root confine.Dir, name string, owner fileowner.Policy) (file *os.File, temporary string, err error) {
 	dir, base := path.Split(name)
 	temporary = dir + temporaryName(base)
 	file, err = confine.Create(root, temporary, 0o600, owner)

@@ -15,7 +15,7 @@ import (
 	"testing/iotest"
 
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -99,26 +99,26 @@ func TestWrite_Owner(t *testing.T) {
 	root, err := confine.Open(t.TempDir())
 	check.Must(t, err)
 	defer root.Close()
-	user := owned.Owner{UID: 1234, GID: 2345}
-	other := owned.Owner{UID: 7, GID: 8}
-	superuser := owned.Owner{}
+	user := fileowner.Owner{UID: 1234, GID: 2345}
+	other := fileowner.Owner{UID: 7, GID: 8}
+	superuser := fileowner.Owner{}
 	check.Must(t, root.Chown(".", user.UID, user.GID))
 	for _, step := range []struct {
 		what   string
-		policy owned.Policy
+		policy fileowner.Policy
 		mode   fs.FileMode
-		want   owned.Owner
+		want   fileowner.Owner
 	}{
-		{"a new file", owned.Inherit(), 0o600, user},
-		{"a replaced file", owned.For(other), 0o600, user},
-		{"a named owner", owned.By(superuser), 0o600, superuser},
-		{"a replaced file of root", owned.For(user), 0o644, superuser},
-		{"a public file of root that becomes private", owned.For(user), 0o640, user},
+		{"a new file", fileowner.Inherit(), 0o600, user},
+		{"a replaced file", fileowner.For(other), 0o600, user},
+		{"a named owner", fileowner.By(superuser), 0o600, superuser},
+		{"a replaced file of root", fileowner.For(user), 0o644, superuser},
+		{"a public file of root that becomes private", fileowner.For(user), 0o640, user},
 	} {
 		check.Must(t, Write(confine.With(root, step.policy), "f", nil, Options{Mode: step.mode}))
 		info, err := root.Stat("f")
 		check.Must(t, err)
-		if got := owned.Of(info); got != step.want {
+		if got := fileowner.Of(info); got != step.want {
 			t.Errorf("%s: the owner is %v, want %v", step.what, got, step.want)
 		}
 	}

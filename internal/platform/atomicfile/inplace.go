@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // A journal holds the old and the new content of a file while the file is overwritten in
@@ -55,7 +55,7 @@ func overwrite(root confine.Dir, name string, at confine.Place, data []byte) err
 	// root wrote it.
 	o := Options{Mode: info.Mode()&0o040 | 0o600, Sync: true}
 	place := confine.Place{Dir: root, Name: journal}
-	owner := owned.By(owned.Of(info))
+	owner := fileowner.By(fileowner.Of(info))
 	if _, err := replace(place, content, info, o, owner); err != nil {
 		return fmt.Errorf("save a copy in %s first: %w", path.Dir(journal), err)
 	}

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // linkDepth is the number of leading path elements that may be symbolic links to
@@ -22,7 +22,7 @@ type linked struct {
 	home      string // absolute path of the directory that Open was given
 	depth     int    // linkDepth, or 0 for the result of Sub
 	errEscape error  // the error that os.Root returns for a path that leads outside it
-	policy    owned.Policy
+	policy    fileowner.Policy
 }
 
 // Open opens dir as a Dir. Entries in its first two levels may be symbolic links to

@@ -18,8 +18,8 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // LevelDebug2 is the level below debug, for details that only developers need.
@@ -206,7 +206,7 @@ func (l *Log) reopenLocked() error {
 // was last written.
 func openFile(o Options) (file *os.File, boundary time.Time, err error) {
 	before, statErr := os.Lstat(o.Path)
-	file, err = owned.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, o.Mode)
+	file, err = fileowner.OpenFile(o.Path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, o.Mode)
 	if err != nil {
 		return nil, time.Time{}, fmt.Errorf("open log: %w", err)
 	}

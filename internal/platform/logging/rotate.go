@@ -16,9 +16,9 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -218,7 +218,7 @@ func (l *Log) archiveName(month string, day time.Time) string {
 }
 
 func (l *Log) writeCompressed(ctx context.Context, temporary, earlier, name string) (err error) {
-	out, err := owned.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
+	out, err := fileowner.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o640)
 	if err != nil {
 		return err
 	}
@@ -257,7 +257,7 @@ func (l *Log) makeDirectories(path string) error {
 			return err
 		}
 	}
-	if err := owned.Mkdir(path, 0o750); err != nil {
+	if err := fileowner.Mkdir(path, 0o750); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return nil
 		}

@@ -13,9 +13,9 @@ import (
 	"strings"
 	"syscall"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // chunkBytes is the most that one system call reads or writes.
@@ -30,7 +30,7 @@ type directory struct {
 }
 
 func openDirectory(c Config, at storeconfig.Location) *directory {
-	d := &directory{share: newShare(at.Path), at: at, mode: 0o640, create: owned.OpenFile}
+	d := &directory{share: newShare(at.Path), at: at, mode: 0o640, create: fileowner.OpenFile}
 	if c.Private {
 		d.mode = 0o600
 		d.create = os.OpenFile // root's files don't go to the directory's owner

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 const (
@@ -100,7 +100,7 @@ func (f *newFile) makeFolder(folder string) error {
 	if err := f.makeFolder(path.Dir(folder)); err != nil {
 		return err
 	}
-	if err := owned.Mkdir(folder, 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := fileowner.Mkdir(folder, 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
 	return syncFolder(path.Dir(folder))

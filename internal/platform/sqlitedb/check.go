@@ -9,8 +9,8 @@ import (
 
 	"zombiezen.com/go/sqlite"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // backupPages is the number of pages copied between checks for cancellation: 4 MiB at
@@ -48,7 +48,7 @@ func (db *DB) Backup(ctx context.Context, path string) error {
 }
 
 func (db *DB) backup(ctx context.Context, path string) (err error) {
-	f, err := owned.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp")
+	f, err := fileowner.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp")
 	if err != nil {
 		return err
 	}

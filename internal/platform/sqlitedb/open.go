@@ -12,7 +12,7 @@ import (
 	"zombiezen.com/go/sqlite/sqlitemigration"
 	"zombiezen.com/go/sqlite/sqlitex"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // minPageBytes is SQLite's smallest page size, and so the minimum size of a non-empty
@@ -61,7 +61,7 @@ func open(ctx context.Context, o Options) (*DB, error) {
 // it.
 func prepareFile(o Options) error {
 	if !o.Existing {
-		f, err := owned.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
+		f, err := fileowner.OpenFile(o.Path, os.O_RDWR|os.O_CREATE|os.O_EXCL, o.Mode)
 		if err == nil {
 			// Set the mode again, because the umask may have cleared some bits.
 			return errors.Join(f.Chmod(o.Mode), f.Close())

@@ -11,8 +11,8 @@ import (
 
 	"zombiezen.com/go/sqlite"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // dirMode is the mode of a recreated database directory.
@@ -61,7 +61,7 @@ func (r *rebuild) run(ctx context.Context, old *Conn) (*Conn, error) {
 	if err := os.RemoveAll(work); err != nil {
 		return nil, err
 	}
-	if err := owned.Mkdir(work, dirMode); err != nil {
+	if err := fileowner.Mkdir(work, dirMode); err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(work)
@@ -109,7 +109,7 @@ func (db *DB) takeReaders() (slots []*Conn, err error) {
 func MakeDir(dir string) error {
 	dir = filepath.Clean(dir)
 	for _, path := range []string{filepath.Dir(dir), dir} {
-		if err := owned.Mkdir(path, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
+		if err := fileowner.Mkdir(path, dirMode); err != nil && !errors.Is(err, fs.ErrExist) {
 			return err
 		}
 	}
@@ -118,7 +118,7 @@ func MakeDir(dir string) error {
 
 // copy writes the new main file to path.
 func (r *rebuild) copy(ctx context.Context, from *Conn, path string) error {
-	if err := owned.WriteFile(path, nil, r.p.mode); err != nil {
+	if err := fileowner.WriteFile(path, nil, r.p.mode); err != nil {
 		return err
 	}
 	err := r.db.transact(ctx, from, "BEGIN", func(c *Conn) error { return copyInto(ctx, path, c) })
@@ -134,7 +134,7 @@ func (r *rebuild) copy(ctx context.Context, from *Conn, path string) error {
 	if err != nil {
 		return err
 	}
-	f, err := owned.OpenFile(path, os.O_RDWR|os.O_CREATE, r.p.mode)
+	f, err := fileowner.OpenFile(path, os.O_RDWR|os.O_CREATE, r.p.mode)
 	if err != nil {
 		return err
 	}

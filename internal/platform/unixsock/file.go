@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // maxPath is the maximum length of a socket path: 107 bytes on Linux.
@@ -137,7 +137,7 @@ func install(tmp, path string, mode fs.FileMode) (id fs.FileInfo, err error) {
 	if err := os.Chmod(tmp, mode); err != nil {
 		return nil, err
 	}
-	if err := owned.AdoptSocket(tmp); err != nil {
+	if err := fileowner.AdoptSocket(tmp); err != nil {
 		return nil, err
 	}
 	if id, err = os.Lstat(tmp); err != nil {

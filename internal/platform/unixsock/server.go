@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/admit"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 )
 
@@ -31,7 +31,7 @@ type Server struct {
 	log     *slog.Logger
 	stats   counters
 	full    logging.Recurring
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 	socket  string             // the file's name; set by Serve
 	conns   admit.Conns[*Conn] // open connections; they count as idle between two messages
 }
@@ -56,7 +56,7 @@ type counters struct {
 // NewServer returns a server; log may be nil.
 func NewServer(framing Framing, limits Limits, log *slog.Logger) *Server {
 	log = logging.OrDiscard(log)
-	return &Server{framing: framing, limits: limits.withDefaults(), log: log, dropped: dropped.New(log, limits.Metrics)}
+	return &Server{framing: framing, limits: limits.withDefaults(), log: log, dropped: droppedinput.New(log, limits.Metrics)}
 }
 
 // Watch registers f to receive the number of open connections whenever it changes. Call

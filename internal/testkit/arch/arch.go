@@ -4,7 +4,7 @@
 //   - that only package layout spells out the paths that it declares, and that each file of state
 //     has a row there;
 //   - that each table of the ledger has a declaration, which package statetables lists;
-//   - that files are created through a home or package owned;
+//   - that files are created through a home or package fileowner;
 //   - package comments and names;
 //   - size limits for files and functions;
 //   - that only three files use private names of other modules;

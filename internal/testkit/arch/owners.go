@@ -12,7 +12,7 @@ import (
 // createsForItself lists the packages that may create files with package os, because those files
 // must stay the process's own, or are gone before anybody else needs them.
 var createsForItself = []string{
-	"internal/platform/owned",
+	"internal/platform/fileowner",
 	"internal/installation/home",        // a home's own directory, and exports
 	"internal/analysis/respond/execd",   // root's record of responses
 	"internal/analysis/input/localfile", // an unpacked log
@@ -33,7 +33,7 @@ func (m *project) checkOwners() (problems []string) {
 		}
 		ast.Inspect(s.tree, func(n ast.Node) bool {
 			if call, ok := n.(*ast.CallExpr); ok && isFromOS(call.Fun) && createsFile.MatchString(exprText(call)) {
-				problems = append(problems, fmt.Sprintf("%s: use home.Open or package owned instead of %s",
+				problems = append(problems, fmt.Sprintf("%s: use home.Open or package fileowner instead of %s",
 					m.position(n), exprText(call.Fun)))
 			}
 			return true

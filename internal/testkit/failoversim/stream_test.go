@@ -21,10 +21,10 @@ import (
 	"testudo/internal/cluster/exchange/keysync"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/membership"
 	"testudo/internal/testkit/check"
 )
 
@@ -66,16 +66,16 @@ type groupSource struct {
 	sim *sim
 }
 
-func (g groupSource) MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool) {
+func (g groupSource) MembershipChanges(since uint64) (b groupbatch.Batch, number uint64, complete bool) {
 	b, number, complete = g.Store.MembershipChanges(since)
 	if !g.sim.smallLimits || number-since <= smallBatch {
 		return b, number, complete
 	}
 	g.sim.stream.count(sawGroupsOverflow)
-	return membership.Batch{Total: b.Total}, number, false
+	return groupbatch.Batch{Total: b.Total}, number, false
 }
 
-func (g groupSource) MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch {
+func (g groupSource) MembershipsIn(buckets *groupbatch.Buckets, after agent.ID) groupbatch.Batch {
 	b := g.Store.MembershipsIn(buckets, after)
 	if g.sim.smallLimits && len(b.Entries) > smallBatch {
 		g.sim.stream.count(sawGroupsPieces)

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/alerts/alert"
-	"testudo/internal/analysis/alerts/enrich"
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
@@ -34,7 +34,7 @@ type pipeline struct {
 	modules   module.Decoder
 	engine    *engine.Worker
 	renderer  *alert.Renderer
-	labels    *enrich.LabelCache
+	labels    *agentlabels.LabelCache
 	responses *responses
 	database  module.Database // nil to use the recorded answers
 
@@ -64,7 +64,7 @@ func newPipeline(t *testing.T, isLive bool, records []record, realDatabase bool)
 	if isLive {
 		own = []alert.Label{{Key: "site", Value: "hq"}, {Key: "hid", Value: "zz", Hidden: true}}
 	}
-	p.labels = enrich.NewLabelCache(newGlobalAnswers(records), enrich.LabelOptions{Own: own})
+	p.labels = agentlabels.NewLabelCache(newGlobalAnswers(records), agentlabels.LabelOptions{Own: own})
 	p.responses = newResponses(t, settings)
 	if realDatabase {
 		p.database = newDatabase(t, home)

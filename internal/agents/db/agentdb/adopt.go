@@ -13,11 +13,11 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/membership"
-	"testudo/internal/platform/bucketsum"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
+	"testudo/internal/platform/setdiff"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -150,10 +150,10 @@ func (t *tx) adoptGroups(lease ledger.Lease, names []string) (used map[string]bo
 
 // differingFrom returns the agents whose memberships may differ from those with the given sums,
 // and the distinct group lists of all other agents.
-func (r *roster) differingFrom(theirs *bucketsum.Table) (ids []agent.ID, others []string) {
+func (r *roster) differingFrom(theirs *setdiff.Table) (ids []agent.ID, others []string) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	scope := membership.Scope{Buckets: membership.BucketsOf(r.sums.Differing(theirs)), Last: membership.LastID}
+	scope := groupbatch.Scope{Buckets: groupbatch.BucketsOf(r.sums.Differing(theirs)), Last: groupbatch.LastID}
 	for i := 0; r.inconsistent && i < len(scope.Buckets); i++ {
 		scope.Buckets[i] = 0xff
 	}
@@ -199,7 +199,7 @@ func (s *Store) makeGroupDirs(lease ledger.Lease, used map[string]bool) error {
 		if _, err := os.Stat(s.groupDir(name)); !errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
-		if err := owned.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
+		if err := fileowner.MkdirAll(s.groupDir(name), groupDirMode); err != nil {
 			return err
 		}
 		s.log.Warn("A group has members but no replicated files; its directory is created empty.", slog.String("group", name))

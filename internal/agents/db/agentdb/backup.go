@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -111,10 +111,10 @@ func BackupFile(ctx context.Context, database string) (path string, err error) {
 
 // writeBackup atomically creates a backup in dir and returns its file name.
 func writeBackup(ctx context.Context, db *sqlitedb.DB, dir, tag string) (name string, err error) {
-	if err := owned.MkdirAll(dir, backupDirMode); err != nil {
+	if err := fileowner.MkdirAll(dir, backupDirMode); err != nil {
 		return "", err
 	}
-	work, err := owned.MkdirTemp(dir, backupTempPattern)
+	work, err := fileowner.MkdirTemp(dir, backupTempPattern)
 	if err != nil {
 		return "", err
 	}
@@ -160,7 +160,7 @@ func pack(ctx context.Context, from, to string, b BackupInfo) (err error) {
 		return err
 	}
 	defer in.Close()
-	out, err := owned.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	out, err := fileowner.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}

@@ -12,9 +12,9 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -65,7 +65,7 @@ func (s *Store) restore(ctx context.Context, name string, saveFirst bool) (err e
 		return err
 	}
 	path := sqlitedb.FollowLink(s.o.Path)
-	work, err := owned.MkdirTemp(filepath.Dir(path), restoreTempPattern)
+	work, err := fileowner.MkdirTemp(filepath.Dir(path), restoreTempPattern)
 	if err != nil {
 		return err
 	}
@@ -139,7 +139,7 @@ func unpack(ctx context.Context, from, to string) (err error) {
 	if err != nil {
 		return err
 	}
-	out, err := owned.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
+	out, err := fileowner.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}

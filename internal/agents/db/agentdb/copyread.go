@@ -7,7 +7,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -34,7 +34,7 @@ func (r *record) description() uint64 {
 		text = append(text, part...)
 		text = append(text, 0)
 	}
-	return bucketsum.Hash(strconv.AppendBool(text, r.configSynced))
+	return setdiff.Hash(strconv.AppendBool(text, r.configSynced))
 }
 
 // inBlock calls visit for the agents of a block, except the manager. The roster is locked meanwhile.
@@ -69,7 +69,7 @@ func (s *Store) BlockSum(first agent.ID, lead int64) (sum uint64) {
 		c.Connection = c.Shifted(lead)
 		c.Fingerprint = 0
 		text = agentreport.AppendCopies(text[:0], c)
-		sum += bucketsum.Hash(text)
+		sum += setdiff.Hash(text)
 	})
 	return sum
 }

@@ -8,7 +8,7 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
+	"testudo/internal/installation/groupbatch"
 )
 
 // A worker gets keys, group directories and memberships separately. A membership that arrives
@@ -29,7 +29,7 @@ var (
 
 // StoreMemberships applies a master's batch, and returns the new total of MembershipSums. For a
 // piece of a repair, it calls differed for each agent that had other groups.
-func (s *Store) StoreMemberships(ctx context.Context, b membership.Batch, differed func(id agent.ID, was, is string)) (total uint64, err error) {
+func (s *Store) StoreMemberships(ctx context.Context, b groupbatch.Batch, differed func(id agent.ID, was, is string)) (total uint64, err error) {
 	for part := range slices.Chunk(s.roster.differences(b, differed), setBatch) {
 		if err := s.write(ctx, false, func(t *tx) error { return t.storeOrWait(part) }); err != nil {
 			return 0, err
@@ -41,10 +41,10 @@ func (s *Store) StoreMemberships(ctx context.Context, b membership.Batch, differ
 }
 
 // differences returns the memberships that a batch changes, by ascending id.
-func (r *roster) differences(b membership.Batch, differed func(id agent.ID, was, is string)) (entries []membership.Entry) {
+func (r *roster) differences(b groupbatch.Batch, differed func(id agent.ID, was, is string)) (entries []groupbatch.Entry) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	compare := func(e membership.Entry) {
+	compare := func(e groupbatch.Entry) {
 		if was := r.groupsOf(e.ID); was != e.Groups {
 			entries = append(entries, e)
 			if b.Scope != nil {
@@ -53,8 +53,8 @@ func (r *roster) differences(b membership.Batch, differed func(id agent.ID, was,
 		}
 	}
 	clearUnlisted := func(id agent.ID) {
-		if _, listed := slices.BinarySearchFunc(b.Entries, membership.Entry{ID: id}, byID); !listed {
-			compare(membership.Entry{ID: id})
+		if _, listed := slices.BinarySearchFunc(b.Entries, groupbatch.Entry{ID: id}, byID); !listed {
+			compare(groupbatch.Entry{ID: id})
 		}
 	}
 	for _, e := range b.Entries {
@@ -77,11 +77,11 @@ func (r *roster) differences(b membership.Batch, differed func(id agent.ID, was,
 	return entries
 }
 
-func byID(a, b membership.Entry) int { return cmp.Compare(a.ID, b.ID) }
+func byID(a, b groupbatch.Entry) int { return cmp.Compare(a.ID, b.ID) }
 
 // storeOrWait stores the memberships whose agent and groups exist, and lets the others wait. The
 // ids must ascend.
-func (t *tx) storeOrWait(entries []membership.Entry) error {
+func (t *tx) storeOrWait(entries []groupbatch.Entry) error {
 	if t.s.master.Load() {
 		return errNotWorker
 	}
@@ -206,10 +206,10 @@ func (s *Store) StoreWaiting(ctx context.Context) error {
 	slices.Sort(ids)
 	for part := range slices.Chunk(slices.Compact(ids), setBatch) {
 		err := s.write(ctx, false, func(t *tx) error {
-			var entries []membership.Entry
+			var entries []groupbatch.Entry
 			for _, id := range part {
 				if text := t.waitingGroups(id); text != "" {
-					entries = append(entries, membership.Entry{ID: id, Groups: text})
+					entries = append(entries, groupbatch.Entry{ID: id, Groups: text})
 				}
 			}
 			return t.storeOrWait(entries)

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // ErrInUse is returned by Open if another process uses the file. SQLite's locks don't
@@ -49,7 +49,7 @@ func claim(ctx context.Context, path string) (release func() error, err error) {
 // different files of the same name.
 func lockFile(path string) (*os.File, error) {
 	name := filepath.Join(filepath.Dir(path), "."+filepath.Base(path)+".lock")
-	f, err := owned.OpenFile(name, os.O_RDWR|os.O_CREATE, lockMode)
+	f, err := fileowner.OpenFile(name, os.O_RDWR|os.O_CREATE, lockMode)
 	if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", path, err)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // KeyHash is a hash of an agent's key, for code that only compares keys. It is the same on
@@ -14,7 +14,7 @@ type KeyHash uint64
 // HashKey returns the hash of a key's text. A row without a key has the hash of "".
 func HashKey(text string) KeyHash {
 	var room [64]byte // saves an allocation for a key of the usual length
-	return KeyHash(bucketsum.Hash(append(room[:0], text...)))
+	return KeyHash(setdiff.Hash(append(room[:0], text...)))
 }
 
 // Registration returns an agent's name and the hash of its key. It answers from memory.

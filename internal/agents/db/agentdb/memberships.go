@@ -7,19 +7,19 @@ import (
 	"strings"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/installation/groupbatch"
+	"testudo/internal/platform/setdiff"
 )
 
 // memberships is the part of the roster that lets two nodes compare and exchange the groups of
 // their agents without reading all of them.
 type memberships struct {
-	sums bucketsum.Table // checksums of groupsOf, for all agents that have groups
+	sums setdiff.Table // checksums of groupsOf, for all agents that have groups
 
 	// Each change of groupsOf gets the next number. latest holds the ids of the last changes, at
 	// the index number % len(latest).
 	number uint64
-	latest [membership.MaxEntries]agent.ID
+	latest [groupbatch.MaxEntries]agent.ID
 
 	// waiting holds a worker's memberships that have arrived before the agent's key or a group's
 	// directory. waitingBytes estimates their size.
@@ -55,10 +55,10 @@ func (r *records) noteGroups(id agent.ID, was string) {
 
 func (m *memberships) sumGroups(id agent.ID, was, is string) {
 	if was != "" && id > agent.Manager {
-		bucketsum.Remove(&m.sums, int(id), was)
+		setdiff.Remove(&m.sums, int(id), was)
 	}
 	if is != "" && id > agent.Manager {
-		bucketsum.Add(&m.sums, int(id), is)
+		setdiff.Add(&m.sums, int(id), is)
 	}
 }
 
@@ -83,14 +83,14 @@ func (r *records) countMemberships() (n int) {
 
 // inScope yields the ids of the stored agents in a scope, ascending. It doesn't read the blocks
 // whose buckets are all outside the scope.
-func (r *records) inScope(s *membership.Scope) iter.Seq[agent.ID] {
+func (r *records) inScope(s *groupbatch.Scope) iter.Seq[agent.ID] {
 	return func(yield func(agent.ID) bool) {
 		first, _ := r.searchBlock(s.After)
 		for _, b := range r.blocks[first:] {
 			if b.base > s.Last {
 				return
 			}
-			if at := uint32(b.base) % bucketsum.Buckets / 8; slices.Max(s.Buckets[at:at+blockSize/8]) == 0 {
+			if at := uint32(b.base) % setdiff.Buckets / 8; slices.Max(s.Buckets[at:at+blockSize/8]) == 0 {
 				continue
 			}
 			for i := range b.entries {
@@ -103,10 +103,10 @@ func (r *records) inScope(s *membership.Scope) iter.Seq[agent.ID] {
 }
 
 // collect appends the agents' memberships to b. If b becomes full, it returns false.
-func (r *records) collect(b *membership.Batch, ids iter.Seq[agent.ID]) (complete bool) {
+func (r *records) collect(b *groupbatch.Batch, ids iter.Seq[agent.ID]) (complete bool) {
 	lists, size := map[string]bool{}, 0
 	for id := range ids {
-		if len(b.Entries) == membership.MaxEntries || size > membership.MaxText {
+		if len(b.Entries) == groupbatch.MaxEntries || size > groupbatch.MaxText {
 			return false
 		}
 		text := r.groupsOf(id)
@@ -114,7 +114,7 @@ func (r *records) collect(b *membership.Batch, ids iter.Seq[agent.ID]) (complete
 			lists[text], size = true, size+len(text)
 		}
 		if text != "" || b.Scope == nil {
-			b.Entries = append(b.Entries, membership.Entry{ID: id, Groups: text})
+			b.Entries = append(b.Entries, groupbatch.Entry{ID: id, Groups: text})
 		}
 	}
 	return true
@@ -127,7 +127,7 @@ func (s *Store) MembershipsChanged() <-chan struct{} { return s.membershipsSigna
 // MembershipChanges returns the current groups of the agents that have changed after the change
 // with the number since, and the number of the last change. If those changes are no longer
 // known or don't fit into a batch, the batch has no entries and complete is false.
-func (s *Store) MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool) {
+func (s *Store) MembershipChanges(since uint64) (b groupbatch.Batch, number uint64, complete bool) {
 	r := s.roster
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -147,11 +147,11 @@ func (s *Store) MembershipChanges(since uint64) (b membership.Batch, number uint
 
 // MembershipsIn returns the first piece of the memberships in some buckets with an id above
 // after. The scope of the last piece ends at membership.LastID.
-func (s *Store) MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch {
+func (s *Store) MembershipsIn(buckets *groupbatch.Buckets, after agent.ID) groupbatch.Batch {
 	r := s.roster
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	b := membership.Batch{Scope: &membership.Scope{Buckets: *buckets, After: after, Last: membership.LastID}, Total: r.sums.Total()}
+	b := groupbatch.Batch{Scope: &groupbatch.Scope{Buckets: *buckets, After: after, Last: groupbatch.LastID}, Total: r.sums.Total()}
 	if !r.collect(&b, r.inScope(b.Scope)) {
 		b.Scope.Last = b.Entries[len(b.Entries)-1].ID
 	}
@@ -159,7 +159,7 @@ func (s *Store) MembershipsIn(buckets *membership.Buckets, after agent.ID) membe
 }
 
 // MembershipSums returns a copy of the sums of all memberships, including the waiting ones.
-func (s *Store) MembershipSums() *bucketsum.Table {
+func (s *Store) MembershipSums() *setdiff.Table {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
 	return new(s.roster.sums)

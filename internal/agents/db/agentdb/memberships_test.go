@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/installation/membership"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
@@ -120,7 +120,7 @@ func TestStoreMemberships_BoundsTheWaiting(t *testing.T) {
 	s := eligibleNode(t, "default")
 	s.maxWaitingBytes = 3 * waitingOverhead
 	store := func(id agent.ID, groups string) error {
-		_, err := s.StoreMemberships(t.Context(), membership.Batch{Entries: []membership.Entry{{ID: id, Groups: groups}}}, nil)
+		_, err := s.StoreMemberships(t.Context(), groupbatch.Batch{Entries: []groupbatch.Entry{{ID: id, Groups: groups}}}, nil)
 		return err
 	}
 	check.Must(t, errors.Join(store(10, "default"), store(11, "default"), store(12, "default")))
@@ -156,10 +156,10 @@ func TestCheckMemberships_FollowsTheTable(t *testing.T) {
 func TestFollowAgents_StoresWaitingMemberships(t *testing.T) {
 	const last = 2*rowsAtOnce + 10
 	ctx, s := t.Context(), eligibleNode(t, "default", "web")
-	var batch membership.Batch
+	var batch groupbatch.Batch
 	rows := []NewAgent{{ID: 5, Name: "first"}}
 	for id := agent.ID(1); id <= last; id++ {
-		batch.Entries = append(batch.Entries, membership.Entry{ID: id, Groups: []string{"web,default", "", "missing"}[id%3]})
+		batch.Entries = append(batch.Entries, groupbatch.Entry{ID: id, Groups: []string{"web,default", "", "missing"}[id%3]})
 		rows = append(rows, NewAgent{ID: id, Name: "later", InternalKey: ptr(id.String())})
 	}
 	total, err := s.StoreMemberships(ctx, batch, nil)

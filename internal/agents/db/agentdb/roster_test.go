@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/agentreport"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/testlog"
@@ -256,7 +256,7 @@ func checkCounts(t *rapid.T, r *roster, records []record) {
 // checkSummary compares the counts and sums that the roster keeps with those of the records.
 func checkSummary(t interface{ Errorf(string, ...any) }, s *Store, records []record) {
 	states, systems, sizes := map[State]int{}, map[System]int{}, map[string]int{}
-	var table bucketsum.Table
+	var table setdiff.Table
 	var newest *record
 	for i := range records {
 		r := &records[i]
@@ -266,7 +266,7 @@ func checkSummary(t interface{ Errorf(string, ...any) }, s *Store, records []rec
 		states[r.state()]++
 		systems[r.system]++
 		if r.grouped && r.group != "" {
-			bucketsum.Add(&table, int(r.id), r.group)
+			setdiff.Add(&table, int(r.id), r.group)
 			for name := range strings.SplitSeq(r.group, ",") {
 				sizes[name]++
 			}

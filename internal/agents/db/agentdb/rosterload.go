@@ -5,9 +5,9 @@ import (
 	"log/slog"
 
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/platform/monotime"
+	"testudo/internal/platform/setdiff"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -56,7 +56,7 @@ func (s *Store) loadRoster(c *sqlitedb.Conn, keepFingerprints bool) error {
 	}
 	s.roster.mu.Lock()
 	defer s.roster.mu.Unlock()
-	all.number = s.roster.number + membership.MaxEntries + 1 // the earlier changes are unknown now
+	all.number = s.roster.number + groupbatch.MaxEntries + 1 // the earlier changes are unknown now
 	s.roster.records = *all
 	s.roster.dirtyCount.Store(0)
 	s.membershipsSignal.notify()
@@ -108,7 +108,7 @@ func (c *recordReader) read(st *sqlitedb.Stmt) *record {
 	mark, _ := parseMark(c.sync)
 	c.setMark(mark)
 	c.buf = sqlitedb.AppendColumn(c.buf[:0], st, 12)
-	c.key = KeyHash(bucketsum.Hash(c.buf))
+	c.key = KeyHash(setdiff.Hash(c.buf))
 	return &c.record
 }
 

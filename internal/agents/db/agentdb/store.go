@@ -15,8 +15,8 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
-	"testudo/internal/platform/commit"
 	"testudo/internal/platform/filewatch"
+	"testudo/internal/platform/groupcommit"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/platform/status"
@@ -98,7 +98,7 @@ type Store struct {
 	term          atomic.Pointer[term] // nil unless the store has been an elected master
 	ledgerMembers agentrecord.MemberSums
 
-	ops     *commit.Queue[*op]
+	ops     *groupcommit.Queue[*op]
 	close   func() error
 	release func() error // releases the lock on the file
 
@@ -144,7 +144,7 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s := &Store{
 		o: o, log: o.Log, seed: maphash.MakeSeed(), openedAt: time.Now().Unix(),
-		ops:    commit.New[*op](queueLength, ErrClosed, nil),
+		ops:    groupcommit.New[*op](queueLength, ErrClosed, nil),
 		roster: new(roster), journal: newJournal(), infoSignal: newSignal(), groupsSignal: newSignal(), replacedSignal: newSignal(),
 		adoptedSignal: newSignal(), membershipsSignal: newSignal(), groupAddedSignal: newSignal(),
 	}

@@ -8,7 +8,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"testudo/internal/platform/commit"
+	"testudo/internal/platform/groupcommit"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -23,7 +23,7 @@ const (
 
 // op is an operation queued for the writer.
 type op struct {
-	commit.Ticket
+	groupcommit.Ticket
 	fn func(*tx) error
 	// exclusive, if set, runs instead of fn and outside any transaction.
 	exclusive func(ctx context.Context) error

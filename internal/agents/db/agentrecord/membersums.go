@@ -6,32 +6,32 @@ import (
 	"sync"
 
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // MemberSums keeps the sums of the table "members". It implements ledger.Observer. The zero
 // value is ready to use, and safe for concurrent use.
 type MemberSums struct {
 	mu    sync.Mutex
-	table *bucketsum.Table // nil until the first Reset
+	table *setdiff.Table // nil until the first Reset
 }
 
 // Reset implements ledger.Observer.
 func (m *MemberSums) Reset() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.table = new(bucketsum.Table)
+	m.table = new(setdiff.Table)
 }
 
 // Changed implements ledger.Observer.
 func (m *MemberSums) Changed(before, after *ledger.Record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	sumMember(m.table, before, bucketsum.Remove)
-	sumMember(m.table, after, bucketsum.Add)
+	sumMember(m.table, before, setdiff.Remove)
+	sumMember(m.table, after, setdiff.Add)
 }
 
-func sumMember(t *bucketsum.Table, r *ledger.Record, update func(*bucketsum.Table, int, []byte)) {
+func sumMember(t *setdiff.Table, r *ledger.Record, update func(*setdiff.Table, int, []byte)) {
 	if r == nil {
 		return
 	}
@@ -43,8 +43,8 @@ func sumMember(t *bucketsum.Table, r *ledger.Record, update func(*bucketsum.Tabl
 
 // Of returns a copy of the sums. If m has never observed the ledger, Of reads the whole table
 // from l.
-func (m *MemberSums) Of(l ledger.Lease) *bucketsum.Table {
-	t := new(bucketsum.Table)
+func (m *MemberSums) Of(l ledger.Lease) *setdiff.Table {
+	t := new(setdiff.Table)
 	m.mu.Lock()
 	observed := m.table != nil
 	if observed {
@@ -53,7 +53,7 @@ func (m *MemberSums) Of(l ledger.Lease) *bucketsum.Table {
 	m.mu.Unlock()
 	if !observed {
 		for r := range l.All(ledger.Members) {
-			sumMember(t, &r, bucketsum.Add)
+			sumMember(t, &r, setdiff.Add)
 		}
 	}
 	return t

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/atomicfile"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lazyregexp"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -174,7 +174,7 @@ var unfinishedName = lazyregexp.New(`^\.\d+\.db\.`)
 
 // newTemplate builds an empty database below dir and returns its bytes.
 func newTemplate(dir string, version agenttable.Version) (data []byte, err error) {
-	work, err := owned.MkdirTemp(dir, templateName+"*")
+	work, err := fileowner.MkdirTemp(dir, templateName+"*")
 	if err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/gctune"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sqlitedb"
@@ -88,7 +88,7 @@ type Store struct {
 
 	diskSpace func(dir string) (free, total int64) // tests replace it
 
-	dropped                   *dropped.Log
+	dropped                   *droppedinput.Log
 	failures, reindexFailures logging.Recurring
 	upgradeFailures           logging.Recurring
 	lackingTables             sync.Once
@@ -157,7 +157,7 @@ func Open(o Options) (*Store, error) {
 		return nil, fmt.Errorf("open inventory: %w", err)
 	}
 	s := &Store{
-		dropped: dropped.New(o.Log, o.Metrics),
+		dropped: droppedinput.New(o.Log, o.Metrics),
 		o:       o.withDefaults(), wake: make(chan struct{}, 1), diskSpace: diskSpace,
 		files: files, open: map[*file]struct{}{}, pending: map[*file]struct{}{},
 	}

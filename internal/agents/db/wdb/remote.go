@@ -6,7 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/status"
 )
 
@@ -15,12 +15,12 @@ import (
 type Remote struct {
 	client  *Client
 	metrics *status.Registry
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 }
 
 // NewRemote returns a Remote that sends its requests through client.
 func NewRemote(client *Client, log *slog.Logger, metrics *status.Registry) *Remote {
-	return &Remote{client: client, metrics: metrics, dropped: dropped.New(log, metrics)}
+	return &Remote{client: client, metrics: metrics, dropped: droppedinput.New(log, metrics)}
 }
 
 // Query returns the reply to a request, such as "ok [...]" or "err TEXT". The error
@@ -47,7 +47,7 @@ func (r *Remote) Post(ctx context.Context, request string) error {
 }
 
 // noteRefusal reports an "err" reply to a posted request.
-func noteRefusal(log *dropped.Log, request, answer string) {
+func noteRefusal(log *droppedinput.Log, request, answer string) {
 	if !strings.HasPrefix(answer, "err") {
 		return
 	}

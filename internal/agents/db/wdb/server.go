@@ -18,7 +18,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -83,7 +83,7 @@ type Server struct {
 
 	groupsCut    logging.Recurring
 	taskFailures logging.Recurring
-	dropped      *dropped.Log
+	dropped      *droppedinput.Log
 }
 
 // NewServer returns a server for a node's databases. If inv is nil, requests for the
@@ -91,7 +91,7 @@ type Server struct {
 func NewServer(store *agentdb.Store, inv *inventory.Store, o Options) *Server {
 	o = o.withDefaults()
 	s := &Server{
-		o: o, store: store, inv: inv, tasks: taskdb.New(o.Tasks), started: time.Now(), dropped: dropped.New(o.Log, o.Metrics),
+		o: o, store: store, inv: inv, tasks: taskdb.New(o.Tasks), started: time.Now(), dropped: droppedinput.New(o.Log, o.Metrics),
 		requests: newLimiter(o.Requests, o.QueryTime), queries: newLimiter(o.Queries, 0), agentQueries: newLimiter(o.AgentQueries, 0),
 	}
 	s.socket = unixsock.NewServer(unixsock.LengthPrefix(), unixsock.Limits{

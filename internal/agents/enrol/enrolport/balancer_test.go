@@ -10,12 +10,12 @@ import (
 	"testing"
 
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 )
 
 func TestServer_BehindLoadBalancer(t *testing.T) {
 	p := open(t, func(c *Config) {
-		c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}}
+		c.Proxy = &realip.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32")}}
 		c.Line.UseSourceIP, c.Rate, c.Burst = true, 0.0001, 1
 	})
 	ask := func(from string) string {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -81,7 +81,7 @@ type Config struct {
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // may lower Connections if file descriptors are scarce; may be nil
-	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
+	Proxy       *realip.Gate        // reads the client's address from a load balancer's PROXY header; may be nil
 }
 
 func (c Config) withDefaults() Config {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/retry"
 )
 
@@ -156,7 +156,7 @@ func (s *Server) handshake(c *conn) (*tls.Conn, error) {
 	}
 	isProxied := s.cfg.Proxy.Trusts(c.peer.Addr())
 	client, err := s.cfg.Proxy.Client(c.net)
-	if errors.Is(err, proxy.ErrRefused) {
+	if errors.Is(err, realip.ErrRefused) {
 		return nil, errReported
 	} else if err != nil {
 		return nil, errNothing

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -29,12 +29,12 @@ type reporter struct {
 	log       *slog.Logger
 	recurring logging.Recurring
 	requests  *rate.Limiter // limits the lines about received requests
-	dropped   *dropped.Log
+	dropped   *droppedinput.Log
 }
 
 func newReporter(log *slog.Logger, metrics *status.Registry) *reporter {
 	log = log.With(logging.Task("Enrolment"))
-	return &reporter{log: log, requests: rate.NewLimiter(linesPerSecond, linesAtOnce), dropped: dropped.New(log, metrics)}
+	return &reporter{log: log, requests: rate.NewLimiter(linesPerSecond, linesAtOnce), dropped: droppedinput.New(log, metrics)}
 }
 
 // note logs a connection that ended without a complete request.

@@ -14,7 +14,7 @@ import (
 
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 )
 
 // Server serves the enrolment port.
@@ -172,7 +172,7 @@ func (s *Server) accept(ctx context.Context, ln *net.TCPListener, each func(*con
 // admit applies the rate limit and the connection limit. If it refuses the connection,
 // it closes it and returns nil.
 func (s *Server) admit(nc *net.TCPConn) *conn {
-	peer := withoutZone(proxy.Peer(nc))
+	peer := withoutZone(realip.Peer(nc))
 	c := &conn{net: nc, peer: peer}
 	if !s.cfg.Proxy.Trusts(peer.Addr()) && !s.allow(c) { // behind a load balancer, Server.handshake applies the rate limit to the real client
 		return nil
@@ -181,7 +181,7 @@ func (s *Server) admit(nc *net.TCPConn) *conn {
 	if evicted != nil {
 		s.stats.evicted.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "evicted")
-		s.report.full(s.conns.share, proxy.Peer(evicted.net))
+		s.report.full(s.conns.share, realip.Peer(evicted.net))
 	}
 	if !ok {
 		s.stats.evicted.Add(1)

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // Committed indexes the ledger's lines of client.keys. A standby keeps it up to date as a
@@ -17,10 +17,10 @@ import (
 // concurrent use.
 type Committed struct {
 	mu          sync.Mutex
-	sums        bucketsum.Table
-	buckets     [bucketsum.Buckets][]committedLine // by keytable.BucketOf
-	undelivered map[uint64]bool                    // serial numbers
-	serial      uint64                             // the highest serial number seen
+	sums        setdiff.Table
+	buckets     [setdiff.Buckets][]committedLine // by keytable.BucketOf
+	undelivered map[uint64]bool                  // serial numbers
+	serial      uint64                           // the highest serial number seen
 }
 
 type committedLine struct{ hash, serial uint64 }
@@ -38,7 +38,7 @@ func Observe(feed *ledger.Feed) *Committed {
 func (c *Committed) Reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.sums, c.undelivered, c.serial = bucketsum.Table{}, nil, 0
+	c.sums, c.undelivered, c.serial = setdiff.Table{}, nil, 0
 	clear(c.buckets[:])
 }
 
@@ -48,7 +48,7 @@ func (c *Committed) Changed(before, after *ledger.Record) {
 	defer c.mu.Unlock()
 	if l, ok := parseRecord(before); ok {
 		n := keytable.BucketOf(l.Text.Reveal())
-		bucketsum.Remove(&c.sums, n, l.Text.Reveal())
+		setdiff.Remove(&c.sums, n, l.Text.Reveal())
 		c.buckets[n] = slices.DeleteFunc(c.buckets[n], func(other committedLine) bool { return other.serial == l.Serial })
 		delete(c.undelivered, l.Serial)
 	}
@@ -58,7 +58,7 @@ func (c *Committed) Changed(before, after *ledger.Record) {
 		return
 	}
 	n := keytable.BucketOf(l.Text.Reveal())
-	bucketsum.Add(&c.sums, n, l.Text.Reveal())
+	setdiff.Add(&c.sums, n, l.Text.Reveal())
 	c.buckets[n] = append(c.buckets[n], committedLine{maphash.String(lineSeed, l.Text.Reveal()), l.Serial})
 	if l.Undelivered {
 		if c.undelivered == nil {
@@ -107,7 +107,7 @@ func (c *Committed) compare(t *keytable.Text) (extra []keytable.Line, absent []u
 	if own.Total() == c.sums.Total() {
 		return nil, nil
 	}
-	var differs [bucketsum.Buckets]bool
+	var differs [setdiff.Buckets]bool
 	unmatched := map[uint64][]uint64{} // serial numbers by the hash of their lines
 	for _, n := range c.sums.Differing(own) {
 		differs[n] = true

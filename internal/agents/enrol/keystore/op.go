@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"testudo/internal/platform/commit"
+	"testudo/internal/platform/groupcommit"
 )
 
 // op is an operation that is queued for the writer goroutine.
 type op struct {
-	commit.Ticket
+	groupcommit.Ticket
 	add     *Addition
 	remove  string // id to remove, if add is nil
 	purge   bool

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/agents/db/agentrecord"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/commit"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/groupcommit"
 	"testudo/internal/platform/logging"
 )
 
@@ -67,7 +67,7 @@ func (o Options) withDefaults() Options {
 type Store struct {
 	o         Options
 	root      confine.Dir
-	ops       *commit.Queue[*op]
+	ops       *groupcommit.Queue[*op]
 	errClosed error // ErrClosed, or an error that wraps it
 	takeover  takeover
 	closeOnce sync.Once
@@ -115,7 +115,7 @@ func Open(root confine.Dir, o Options) (*Store, error) {
 	if o.Ledger != nil {
 		s.errClosed = errTermOver
 	}
-	s.ops = commit.New[*op](o.MaxQueued, s.errClosed, ErrBusy)
+	s.ops = groupcommit.New[*op](o.MaxQueued, s.errClosed, ErrBusy)
 	release, err := lockKeys(context.Background(), root)
 	if err != nil {
 		return nil, err

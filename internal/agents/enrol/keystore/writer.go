@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -127,7 +127,7 @@ func (s *Store) write(p *plan) error {
 	undo := s.appendTimes(c.added)
 	s.emptied.Store(c.live == 0 && !s.emptiedByOthers) // set first, so that Emptied is right as soon as the file has changed
 	if s.o.ShortLived && s.Emptied() {                 // a tool removes the last agent: tell the master that it is deliberate
-		removal.Announce(s.root, layout.Keys)
+		deletemark.Announce(s.root, layout.Keys)
 	}
 	err := s.apply(c.Edit)
 	if err != nil {

@@ -22,7 +22,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -116,7 +116,7 @@ type Handler struct {
 	sender  Sender
 	log     *slog.Logger
 	seed    maphash.Seed
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 
 	mu     sync.Mutex
 	agents map[agent.ID]*trackedAgent
@@ -152,7 +152,7 @@ func New(c Config) *Handler {
 		stopped:   make(chan string, maxStopped),
 		postponed: make(chan struct{}, 1),
 	}
-	h.dropped = dropped.New(h.log, c.Metrics)
+	h.dropped = droppedinput.New(h.log, c.Metrics)
 	h.queue.init()
 	return h
 }

@@ -18,7 +18,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 )
 
 func peer(id int) listener.Peer {
@@ -359,7 +359,7 @@ func TestBounds(t *testing.T) {
 		t.Errorf("%d answers, want %d", got, 2*agents)
 	}
 	var log strings.Builder
-	h.dropped = dropped.New(slog.New(slog.NewTextHandler(&log, nil)), nil)
+	h.dropped = droppedinput.New(slog.New(slog.NewTextHandler(&log, nil)), nil)
 	for range maxStopped + 5 {
 		h.Control(peer(1), []byte(shutdownText))
 	}

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/rawsock"
 	"testudo/internal/platform/status"
@@ -33,7 +33,7 @@ const (
 type Socket struct {
 	path    string
 	log     *slog.Logger
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 
 	sendSlot chan struct{} // semaphore: only one goroutine at a time waits for the engine
 
@@ -50,7 +50,7 @@ type Socket struct {
 
 // New returns a client for the socket at path. It connects on the first Submit.
 func New(path string, log *slog.Logger, metrics *status.Registry) *Socket {
-	s := &Socket{path: path, log: log, dropped: dropped.New(log, metrics), sendSlot: make(chan struct{}, 1)}
+	s := &Socket{path: path, log: log, dropped: droppedinput.New(log, metrics), sendSlot: make(chan struct{}, 1)}
 	s.tryWrite = s.try
 	return s
 }

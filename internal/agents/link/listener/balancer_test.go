@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -19,7 +19,7 @@ const (
 
 func trusting(network string) func(*node, *Config) {
 	return func(_ *node, c *Config) {
-		c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix(network)}, Log: c.Log}
+		c.Proxy = &realip.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix(network)}, Log: c.Log}
 	}
 }
 

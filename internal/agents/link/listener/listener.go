@@ -21,7 +21,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/handover"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -111,7 +111,7 @@ type Config struct {
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
-	Proxy       *proxy.Gate         // reads the client's address from a load balancer's PROXY header; may be nil
+	Proxy       *realip.Gate        // reads the client's address from a load balancer's PROXY header; may be nil
 
 	Health  *status.Board    // may be nil
 	Metrics *status.Registry // may be nil

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -93,7 +93,7 @@ func (s *pendingConns) tryEnter(c *conn, now time.Time) time.Duration {
 		first.conn.pendingEntry = nil
 		first.conn.closeNow()
 		if isShort {
-			s.share.Refused(proxy.Peer(first.conn.tcp).Addr().String())
+			s.share.Refused(realip.Peer(first.conn.tcp).Addr().String())
 		}
 	}
 	s.open.Add(1)

@@ -19,10 +19,10 @@ import (
 
 	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/admit"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 )
 
 // Listener serves a node's port for agents.
@@ -52,7 +52,7 @@ type Listener struct {
 	conns map[*conn]struct{}
 
 	count       counts
-	dropped     *dropped.Log
+	dropped     *droppedinput.Log
 	undecrypted *slog.Logger // rate-limited log of decryption failures
 	failing     logging.Recurring
 	serving     atomic.Bool
@@ -92,7 +92,7 @@ func New(c Config) (*Listener, error) {
 	}
 	l := &Listener{
 		c: c, log: c.Log, keys: newKeyTable(c), counters: counters, pending: newPendingConns(c.MaxPending, c.Descriptors.Agents()),
-		conns: map[*conn]struct{}{}, dropped: dropped.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
+		conns: map[*conn]struct{}{}, dropped: droppedinput.New(c.Log, c.Metrics), undecrypted: logging.Limited(c.Log),
 	}
 	l.admission.changed, l.admission.bans = make(chan struct{}, 1), map[string]ban{}
 	l.life, l.kill = context.WithCancel(context.Background())
@@ -281,7 +281,7 @@ func (l *Listener) wrap(tcp *net.TCPConn, number uint64) (*conn, bool) {
 	if err != nil {
 		return nil, false
 	}
-	c := &conn{l: l, tcp: tcp, raw: raw, number: number, done: make(chan struct{}), remote: proxy.Peer(tcp)}
+	c := &conn{l: l, tcp: tcp, raw: raw, number: number, done: make(chan struct{}), remote: realip.Peer(tcp)}
 	c.readFunc, c.writeFunc = c.read, c.tryWrite
 	return c, true
 }

@@ -21,7 +21,7 @@ import (
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/unixsock"
@@ -91,7 +91,7 @@ type Server struct {
 	commands  *unixsock.Listener
 	responses *unixsock.Datagrams
 	policies  *unixsock.Datagrams
-	dropped   *dropped.Log
+	dropped   *droppedinput.Log
 }
 
 // Listen creates the sockets. It fails if another program is serving one of them.
@@ -109,7 +109,7 @@ func Listen(c Config) (_ *Server, err error) {
 	if s.home, err = home.Open(c.Home); err != nil {
 		return nil, err
 	}
-	s.dropped = dropped.New(s.log, c.Metrics)
+	s.dropped = droppedinput.New(s.log, c.Metrics)
 	if s.commands, err = unixsock.Listen(filepath.Join(c.Home, layout.ListenerSocket), socketMode); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -68,7 +68,7 @@ type Client struct {
 	mu      sync.Mutex
 	next    uint32
 	open    map[string]*call // requests in progress, indexed by their counter in hex
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 }
 
 // call is a request in progress.
@@ -92,7 +92,7 @@ func New(c Config) *Client {
 	}
 	log := c.Log.With(logging.Task("Requests"))
 	return &Client{
-		c: c, log: log, dropped: dropped.New(log, c.Metrics), slots: make(chan struct{}, c.MaxOpen),
+		c: c, log: log, dropped: droppedinput.New(log, c.Metrics), slots: make(chan struct{}, c.MaxOpen),
 		next: rand.Uint32(), //nolint:gosec // agents that answer are authenticated
 		open: make(map[string]*call),
 	}

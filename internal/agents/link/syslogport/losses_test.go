@@ -19,7 +19,7 @@ import (
 
 	"testudo/internal/installation/certificate"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/testkit/need"
 )
 
@@ -173,7 +173,7 @@ func TestProxy(t *testing.T) {
 			var lines logLines
 			lines, c.Log = newLog()
 			c.Allowed = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}
-			c.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // the load balancer's own address isn't in Allowed
+			c.Proxy = &realip.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix("127.0.0.9/32")}, Log: c.Log} // the load balancer's own address isn't in Allowed
 			events := make(sink, 10)
 			p, _ := start(t, c, events)
 			conn, text := dial(t, p, "127.0.0.9"), header("192.0.2.1")+"<1>a\n"
@@ -198,7 +198,7 @@ func TestProxy(t *testing.T) {
 // header, the log mentions the header and the peer.
 func TestProxy_FromRefusedPeer(t *testing.T) {
 	lines, log := newLog()
-	p, err := New(Config{Address: "127.0.0.1:0", Allowed: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, Proxy: &proxy.Gate{Log: log}, Log: log})
+	p, err := New(Config{Address: "127.0.0.1:0", Allowed: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, Proxy: &realip.Gate{Log: log}, Log: log})
 	if err != nil {
 		t.Fatal(err)
 	}

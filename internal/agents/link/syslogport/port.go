@@ -25,7 +25,7 @@ import (
 	"testudo/internal/platform/handover"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -57,7 +57,7 @@ type Config struct {
 
 	Allowed []netip.Prefix
 	Denied  []netip.Prefix // takes precedence over Allowed
-	Proxy   *proxy.Gate    // reads the device's address from a load balancer's PROXY header; may be nil
+	Proxy   *realip.Gate   // reads the device's address from a load balancer's PROXY header; may be nil
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // may lower Connections; may be nil

@@ -13,8 +13,8 @@ import (
 
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/proxy"
 	"testudo/internal/platform/rawsock"
+	"testudo/internal/platform/realip"
 )
 
 // peekTime is how long Port.refuse waits for a PROXY header before it closes the
@@ -74,7 +74,7 @@ func (p *Port) accept(ctx context.Context) {
 	}, func(accepted net.Conn) {
 		conn := &connection{Conn: accepted, tcp: accepted.(*net.TCPConn)}
 		conn.raw, _ = conn.tcp.SyscallConn() // it fails only for a nil connection
-		conn.peer = source(proxy.Peer(conn.tcp))
+		conn.peer = source(realip.Peer(conn.tcp))
 		switch {
 		case !p.c.Proxy.Trusts(conn.peer) && !p.isAllowed(conn.peer):
 			p.refuse(conn)

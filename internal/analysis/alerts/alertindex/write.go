@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/blockgzip"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/throttle"
 )
 
@@ -35,11 +35,11 @@ func (f *File) openIndex() (*os.File, error) {
 		}
 		return os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
 	}
-	if err := owned.Mkdir(filepath.Dir(path), 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
+	if err := fileowner.Mkdir(filepath.Dir(path), 0o750); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	f.dropIndex()
-	out, err := owned.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
+	out, err := fileowner.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return nil, err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -159,7 +159,7 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 	if err := w.makeDirectories(filepath.Dir(path)); err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
-	open, err := owned.OpenFile(path, os.O_RDWR|os.O_APPEND|os.O_CREATE, fileMode)
+	open, err := fileowner.OpenFile(path, os.O_RDWR|os.O_APPEND|os.O_CREATE, fileMode)
 	if err != nil {
 		return fmt.Errorf("open %s: %w", f.link, err)
 	}
@@ -193,12 +193,12 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 
 // makeDirectories creates dir and its missing parents, up to Options.Dir.
 func (w *Writer) makeDirectories(dir string) error {
-	err := owned.Mkdir(dir, directoryMode)
+	err := fileowner.Mkdir(dir, directoryMode)
 	if errors.Is(err, fs.ErrNotExist) && dir != w.o.Dir {
 		if err := w.makeDirectories(filepath.Dir(dir)); err != nil {
 			return err
 		}
-		err = owned.Mkdir(dir, directoryMode)
+		err = fileowner.Mkdir(dir, directoryMode)
 	}
 	switch {
 	case errors.Is(err, fs.ErrExist):

@@ -8,7 +8,7 @@ import (
 	"path"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 const (
@@ -54,7 +54,7 @@ func (s *Statistics) appendTotals(root *os.Root, text []byte) error {
 		return err
 	}
 	name := path.Join(dir, fmt.Sprintf("ossec-totals-%02d.log", s.now.Day()))
-	file, err := owned.Inherit().OpenFile(root, name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, fileMode)
+	file, err := fileowner.Inherit().OpenFile(root, name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, fileMode)
 	if err != nil {
 		return err
 	}
@@ -70,7 +70,7 @@ func (s *Statistics) makeDirs(root *os.Root, dir string) error {
 	if err := s.makeDirs(root, path.Dir(dir)); err != nil {
 		return err
 	}
-	err := owned.Inherit().Mkdir(root, dir, directoryMode)
+	err := fileowner.Inherit().Mkdir(root, dir, directoryMode)
 	switch {
 	case errors.Is(err, fs.ErrExist):
 		return nil

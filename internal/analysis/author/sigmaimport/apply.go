@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -66,7 +66,7 @@ func (u *Update) Apply(ctx context.Context, begin func(context.Context) (done fu
 		return err
 	}
 	for _, name := range u.Removed {
-		removal.Announce(u.home, u.Dir+"/"+name)
+		deletemark.Announce(u.home, u.Dir+"/"+name)
 	}
 	done := begin(ctx)
 	old, err := u.exchange(parent, staging)

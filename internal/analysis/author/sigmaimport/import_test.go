@@ -17,10 +17,10 @@ import (
 	"testing"
 
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/sorted"
 )
 
@@ -93,7 +93,7 @@ var settings = ruleset.Settings{RuleDirs: []ruleset.Dir{{Path: layout.RulesDir}}
 func newHome(t *testing.T, files tree) confine.Dir {
 	t.Helper()
 	files["queue/db/file"] = ""
-	home := confine.With(must(confine.Open(files.dir(t))), owned.By(owned.Owner{UID: 4711, GID: 4711}))
+	home := confine.With(must(confine.Open(files.dir(t))), fileowner.By(fileowner.Owner{UID: 4711, GID: 4711}))
 	t.Cleanup(func() { home.Close() })
 	return home
 }
@@ -204,7 +204,7 @@ func TestImport_Update(t *testing.T) {
 	if got := fmt.Sprint(r.Added, r.Changed, r.Removed, r.Active); got != "[added.yml] [changed.yml] [old/er/gone.yml] 4" || !maps.Equal(installed(home), want) {
 		t.Errorf("got %s and the files %q", got, installed(home))
 	}
-	if notes := removal.Notes(home); len(notes) != 1 || notes[0].Path != layout.SigmaDir+"/public/old/er/gone.yml" {
+	if notes := deletemark.Notes(home); len(notes) != 1 || notes[0].Path != layout.SigmaDir+"/public/old/er/gone.yml" {
 		t.Errorf("the announced removals are %v", notes)
 	}
 	for _, dir := range []string{layout.SigmaDir + "/public/old", innerStaging, outerStaging} {

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -63,7 +63,7 @@ type job struct {
 	due       time.Time
 	isTested  bool
 	failing   logging.Recurring
-	dropped   *dropped.Log
+	dropped   *droppedinput.Log
 }
 
 // Run runs the checks until ctx ends, one at a time.
@@ -74,7 +74,7 @@ func Run(ctx context.Context, o Options) error {
 		for _, host := range check.Hosts {
 			jobs = append(jobs, &job{
 				Options: &o, check: check, host: host, due: first, condition: checkFailed.For(fmt.Sprintf("%d %s", i+1, host.Name)),
-				dropped: dropped.New(o.Log, o.Metrics),
+				dropped: droppedinput.New(o.Log, o.Metrics),
 			})
 		}
 	}

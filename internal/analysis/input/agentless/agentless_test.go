@@ -16,7 +16,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
@@ -50,7 +50,7 @@ func newDevice(t *testing.T, script string) *device {
 			return nil
 		},
 	}}
-	d.dropped = dropped.New(d.Log, nil)
+	d.dropped = droppedinput.New(d.Log, nil)
 	return d
 }
 

@@ -13,8 +13,8 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // maxRecord is the maximum size in bytes of a record's file. It allows for JSON escapes,
@@ -52,7 +52,7 @@ func (s store) save(key string, r record) error {
 	}
 	defer root.Close()
 	o := atomicfile.Options{Mode: 0o600, Sync: true}
-	own := confine.With(root, owned.ByCreator()) // root undoes only what root has recorded
+	own := confine.With(root, fileowner.ByCreator()) // root undoes only what root has recorded
 	return atomicfile.Write(own, key, []byte(r.Program+"\n"+r.Message), o)
 }
 

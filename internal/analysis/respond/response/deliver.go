@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/module"
 )
 
@@ -82,7 +82,7 @@ func enqueue[T any](queue chan<- T, item T) error {
 func (r *Responder) toAgent(ctx context.Context, m *message, id int, anyNode bool) error {
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
-	rows, _, err := enrich.Rows[agentRow](ctx, r.c.Database, "global get-agent-info "+strconv.Itoa(id))
+	rows, _, err := agentlabels.Rows[agentRow](ctx, r.c.Database, "global get-agent-info "+strconv.Itoa(id))
 	switch {
 	case err != nil:
 		return fmt.Errorf("look up agent %03d: %w", id, err)
@@ -172,6 +172,6 @@ func (r *Responder) activeAgents(ctx context.Context, last int) ([]agentRow, err
 	request := fmt.Sprintf("global sql SELECT id, substr(version, 1, 40) AS version FROM agent "+
 		"WHERE id > %d AND connection_status = 'active' AND node_name = '%s' ORDER BY id LIMIT %d",
 		last, strings.ReplaceAll(r.c.Node, "'", "''"), pageSize)
-	rows, _, err := enrich.Rows[agentRow](ctx, r.c.Database, request)
+	rows, _, err := agentlabels.Rows[agentRow](ctx, r.c.Database, request)
 	return rows, err
 }

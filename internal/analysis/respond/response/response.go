@@ -13,7 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"testudo/internal/analysis/alerts/enrich"
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/respond/firewall"
@@ -32,7 +32,7 @@ const (
 // Config configures a Responder.
 type Config struct {
 	Node     string // name of this node
-	Database enrich.Database
+	Database agentlabels.Database
 	Sender   module.Sender
 	Log      *slog.Logger
 

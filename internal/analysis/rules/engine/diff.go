@@ -15,7 +15,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // Limits of the logs that check_diff compares.
@@ -45,7 +45,7 @@ func newLastLogs(o Options) (*lastLogs, error) {
 		return l, nil
 	}
 	dir := filepath.Join(o.Home, layout.DiffDir)
-	if err := owned.MkdirAll(dir, 0o750); err != nil {
+	if err := fileowner.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("open the directory for check_diff: %w", err)
 	}
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*", "last-entry"))

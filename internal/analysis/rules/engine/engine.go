@@ -13,9 +13,9 @@ import (
 	"sync/atomic"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/sigmawindow"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
@@ -79,7 +79,7 @@ type Engine struct {
 	options  Options
 	rules    atomic.Pointer[rules]
 	memories *memories
-	windows  *correlate.Store // windows of Sigma's correlations
+	windows  *sigmawindow.Store // windows of Sigma's correlations
 	seen     *seen
 	logs     *lastLogs
 	failures logging.Recurring
@@ -107,7 +107,7 @@ func NewIndexed(r Indexed, o Options) (*Engine, error) {
 		o.FTSMinSizeStr = 14
 	}
 	e := &Engine{options: o, memories: newMemories(o.MemoryBytes), accumulator: decoder.NewAccumulator(maxAccumulated)}
-	e.windows = correlate.New(o.MemoryBytes, e.lateness)
+	e.windows = sigmawindow.New(o.MemoryBytes, e.lateness)
 	e.use(r)
 	var err error
 	if e.seen, err = newSeen(o); err != nil {

@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/logtime"
+	"testudo/internal/analysis/rules/sigmawindow"
 )
 
 // This file lets late lines count by their own times (docs/reference/late-lines.md).
@@ -68,11 +68,11 @@ func (w *Worker) timeAlert(r *event.Rule) {
 	}
 }
 
-// addHit counts a hit that has the time of its arrival, as correlate.Store.Add does.
+// addHit counts a hit that has the time of its arrival, as sigmawindow.Store.Add does.
 //
 // A window has one time for each hit. So the late hits of a group have a second window, in which they
 // count by their own times. When one of the two fires, both start anew.
-func (w *Worker) addHit(r *correlate.Rule, h correlate.Hit, delay logtime.Delay) (correlate.Outcome, bool) {
+func (w *Worker) addHit(r *sigmawindow.Rule, h sigmawindow.Hit, delay logtime.Delay) (sigmawindow.Outcome, bool) {
 	if delay == 0 || !r.Slides() {
 		return w.storeHit(&h)
 	}
@@ -99,7 +99,7 @@ func (w *Worker) addHit(r *correlate.Rule, h correlate.Hit, delay logtime.Delay)
 	return outcome, fired
 }
 
-func (w *Worker) storeHit(h *correlate.Hit) (correlate.Outcome, bool) {
+func (w *Worker) storeHit(h *sigmawindow.Hit) (sigmawindow.Outcome, bool) {
 	outcome, ended := w.engine.windows.Add(h)
 	w.changes.hit(h)
 	return outcome, ended

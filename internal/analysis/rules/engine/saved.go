@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/logtime"
 	"testudo/internal/analysis/rules/scenario"
+	"testudo/internal/analysis/rules/sigmawindow"
 )
 
 // This file saves and restores what the engine remembers: the events of frequency rules,
@@ -137,7 +137,7 @@ func (c *changes) accumulated(store int, a *decoder.Accumulated) {
 	}
 }
 
-func (c *changes) hit(h *correlate.Hit) {
+func (c *changes) hit(h *sigmawindow.Hit) {
 	c.origin(h.Origin)
 	c.delay(int(h.Delay))
 	if c.begin(hitChange, h.Order, int(h.Time), h.Count) {
@@ -148,7 +148,7 @@ func (c *changes) hit(h *correlate.Hit) {
 	}
 }
 
-func (c *changes) outcome(o *correlate.Outcome) {
+func (c *changes) outcome(o *sigmawindow.Outcome) {
 	if c.begin(outcomeChange, o.Order, int(o.From), int(o.To)) {
 		c.hash(o.Rule)
 		c.hash(o.Group)
@@ -309,11 +309,11 @@ func (r *restorer) apply(records []byte) error {
 		case accumulatedChange:
 			r.accumulated()
 		case hitChange:
-			h := &correlate.Hit{
+			h := &sigmawindow.Hit{
 				Order:    r.number(),
 				Time:     int64(r.number()),
 				Count:    r.number(),
-				Key:      correlate.Key{Rule: r.hash(), Group: r.hash()},
+				Key:      sigmawindow.Key{Rule: r.hash(), Group: r.hash()},
 				Value:    r.hash(),
 				Sum:      math.Float64frombits(r.hash()),
 				Evidence: r.text(),
@@ -322,7 +322,7 @@ func (r *restorer) apply(records []byte) error {
 			}
 			r.postpone(h.Order, func() { r.engine.windows.Restore(h) })
 		case outcomeChange:
-			o := &correlate.Outcome{Order: r.number(), From: int64(r.number()), To: int64(r.number()), Key: correlate.Key{Rule: r.hash(), Group: r.hash()}}
+			o := &sigmawindow.Outcome{Order: r.number(), From: int64(r.number()), To: int64(r.number()), Key: sigmawindow.Key{Rule: r.hash(), Group: r.hash()}}
 			r.postpone(o.Order, func() { r.engine.windows.Forget(o) })
 		default:
 			return errChange

@@ -14,9 +14,9 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/fold"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // Limits of the first-time-seen (FTS) keys.
@@ -82,9 +82,9 @@ func (s *seen) load(path string, keys *map[uint64]bool) error {
 }
 
 func (s *seen) open() error {
-	err := owned.MkdirAll(filepath.Dir(s.path), 0o770)
+	err := fileowner.MkdirAll(filepath.Dir(s.path), 0o770)
 	if err == nil {
-		s.file, err = owned.OpenFile(s.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
+		s.file, err = fileowner.OpenFile(s.path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 	}
 	if err != nil {
 		return fmt.Errorf("open the file of first-time-seen keys: %w", err)

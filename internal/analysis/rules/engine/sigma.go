@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/analysis/rules/correlate"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/logtime"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/analysis/rules/sigmawindow"
 )
 
 // sigmaRules holds the Sigma rules of a ruleset.
@@ -20,7 +20,7 @@ type sigmaRules struct {
 	tallies      []*tally // indexed by sigma.Rule.Index
 	byKey        map[uint64]*sigma.Rule
 	byIdentity   map[uint64]*sigma.Rule // the correlations
-	correlations []*correlate.Rule
+	correlations []*sigmawindow.Rule
 }
 
 func newSigmaRules(set *sigma.Set) sigmaRules {
@@ -96,11 +96,11 @@ type counting struct {
 	event *event.Event
 	at    int64
 	delay logtime.Delay
-	done  map[correlate.Hit]bool // a window counts the event once, however many rules lead to it
+	done  map[sigmawindow.Hit]bool // a window counts the event once, however many rules lead to it
 }
 
 func newCounting(e *event.Event, at int64) counting {
-	return counting{event: e, at: at, done: map[correlate.Hit]bool{}}
+	return counting{event: e, at: at, done: map[sigmawindow.Hit]bool{}}
 }
 
 // counting returns the state for the current event.
@@ -115,14 +115,14 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 	type pending struct {
 		feed  *sigma.Feed
 		match sigmaMatch
-		hit   correlate.Hit
+		hit   sigmawindow.Hit
 	}
 	var all []pending
 	for _, m := range matches {
 		r := w.rules.sigma.byKey[m.Key]
 		for i := 0; r != nil && i < len(r.Feeds); i++ { // r is nil if the sending node has other rules
 			hit, ok := w.hitOf(&r.Feeds[i], m.Fields)
-			if key := (correlate.Hit{Key: hit.Key, Value: hit.Value}); ok && !k.done[key] {
+			if key := (sigmawindow.Hit{Key: hit.Key, Value: hit.Value}); ok && !k.done[key] {
 				k.done[key], all = true, append(all, pending{&r.Feeds[i], m, hit})
 			}
 		}
@@ -153,7 +153,7 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 
 // hitOf returns what a correlation counts of an event with the given fields. It returns false if
 // the event lacks one, or if a number isn't one.
-func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit correlate.Hit, ok bool) {
+func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit sigmawindow.Hit, ok bool) {
 	c := feed.To.Correlation
 	hash := func(names []string) (sum uint64, ok bool) {
 		for _, name := range names {
@@ -170,15 +170,15 @@ func (w *Worker) hitOf(feed *sigma.Feed, fields []event.DynamicField) (hit corre
 		return hit, false
 	}
 	switch c.Kind {
-	case correlate.Events:
-	case correlate.Inputs, correlate.Sequence:
+	case sigmawindow.Events:
+	case sigmawindow.Inputs, sigmawindow.Sequence:
 		hit.Value = uint64(feed.Input)
-	case correlate.Values, correlate.Share:
+	case sigmawindow.Values, sigmawindow.Share:
 		hit.Value, ok = hash(feed.Fields)
-	case correlate.Sum, correlate.Average, correlate.Percentile, correlate.Median:
+	case sigmawindow.Sum, sigmawindow.Average, sigmawindow.Percentile, sigmawindow.Median:
 		text, _ := fieldOf(fields, feed.Fields[0])
 		hit.Sum, ok = sigma.ParseNumber(text)
-		if c.Kind == correlate.Percentile || c.Kind == correlate.Median {
+		if c.Kind == sigmawindow.Percentile || c.Kind == sigmawindow.Median {
 			hit.Value = math.Float64bits(hit.Sum)
 		}
 	}
@@ -211,7 +211,7 @@ func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField,
 }
 
 // closed raises the alerts of a window that doesn't slide.
-func (w *Worker) closed(o *correlate.Outcome, now time.Time) {
+func (w *Worker) closed(o *sigmawindow.Outcome, now time.Time) {
 	w.changes.outcome(o)
 	r := w.rules.sigma.byIdentity[o.Rule]
 	for _, a := range o.Alerts {

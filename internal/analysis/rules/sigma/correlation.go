@@ -10,13 +10,13 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/analysis/rules/sigmawindow"
 	"testudo/internal/platform/sorted"
 )
 
 // Correlation is the part of a Rule that counts the matches of other rules.
 type Correlation struct {
-	correlate.Rule
+	sigmawindow.Rule
 	Type     string   // such as "event_count"
 	Inputs   []*Rule  // the rules that it counts
 	GroupBy  []string // as written: fields or aliases
@@ -33,15 +33,15 @@ type Feed struct {
 	Fields  []string // the rule's fields for the correlation's value
 }
 
-var correlationTypes = map[string]correlate.Kind{
-	"event_count":      correlate.Events,
-	"value_count":      correlate.Values,
-	"temporal":         correlate.Inputs,
-	"temporal_ordered": correlate.Sequence,
-	"value_sum":        correlate.Sum,
-	"value_avg":        correlate.Average,
-	"value_percentile": correlate.Share,
-	"value_median":     correlate.Median,
+var correlationTypes = map[string]sigmawindow.Kind{
+	"event_count":      sigmawindow.Events,
+	"value_count":      sigmawindow.Values,
+	"temporal":         sigmawindow.Inputs,
+	"temporal_ordered": sigmawindow.Sequence,
+	"value_sum":        sigmawindow.Sum,
+	"value_avg":        sigmawindow.Average,
+	"value_percentile": sigmawindow.Share,
+	"value_median":     sigmawindow.Median,
 }
 
 // maxChain is the number of correlations that may count one another in a row.
@@ -161,7 +161,7 @@ func parseTimespan(text string) (time.Duration, bool) {
 }
 
 func (c *Correlation) isTemporal() bool {
-	return c.Kind == correlate.Inputs || c.Kind == correlate.Sequence
+	return c.Kind == sigmawindow.Inputs || c.Kind == sigmawindow.Sequence
 }
 
 // readCondition sets the limits, and returns the fields whose values the correlation measures.
@@ -169,11 +169,11 @@ func (c *Correlation) readCondition(section *yaml.Node) (fields []string, _ erro
 	condition := member(section, "condition")
 	isTemporal := c.isTemporal()
 	if condition != nil {
-		if err := checkKeys(condition, "the condition", slices.Concat(correlate.Operators, []string{"field", "percentile"})...); err != nil {
+		if err := checkKeys(condition, "the condition", slices.Concat(sigmawindow.Operators, []string{"field", "percentile"})...); err != nil {
 			return nil, err
 		}
 	} else if isTemporal {
-		c.Limits = []correlate.Limit{{Operator: "gte", Number: float64(len(c.Inputs))}}
+		c.Limits = []sigmawindow.Limit{{Operator: "gte", Number: float64(len(c.Inputs))}}
 	}
 	for key, value := range pairs(condition) {
 		switch n, ok := ParseNumber(value.Value); {
@@ -181,25 +181,25 @@ func (c *Correlation) readCondition(section *yaml.Node) (fields []string, _ erro
 		case !ok:
 			return nil, mistake(value, "'%s' needs a number", key.Value)
 		case key.Value != "percentile":
-			c.Limits = append(c.Limits, correlate.Limit{Operator: key.Value, Number: n})
-		case c.Kind != correlate.Share || n < 0 || n > 100:
+			c.Limits = append(c.Limits, sigmawindow.Limit{Operator: key.Value, Number: n})
+		case c.Kind != sigmawindow.Share || n < 0 || n > 100:
 			return nil, mistake(value, "'percentile' needs the type value_percentile, and a number from 0 to 100")
 		default:
-			c.Kind, c.Percentile = correlate.Percentile, n
+			c.Kind, c.Percentile = sigmawindow.Percentile, n
 		}
 	}
 	fields = append(textsOf(condition, "field"), textsOf(section, "field")...)
 	at := cmp.Or(condition, section)
-	switch hasValue := !isTemporal && c.Kind != correlate.Events; {
+	switch hasValue := !isTemporal && c.Kind != sigmawindow.Events; {
 	case c.Limits == nil:
 		return nil, mistake(at, "the correlation needs a 'condition' such as 'gte: 10'")
 	case hasValue && fields == nil:
 		return nil, mistake(at, "%s needs a 'field' in its condition", c.Type)
 	case !hasValue && fields != nil:
 		return nil, mistake(at, "%s measures no 'field'; remove that, or use value_count", c.Type)
-	case len(fields) > 1 && c.Kind != correlate.Values && c.Kind != correlate.Share:
+	case len(fields) > 1 && c.Kind != sigmawindow.Values && c.Kind != sigmawindow.Share:
 		return nil, mistake(at, "%s takes only one 'field'", c.Type)
-	case (isTemporal || c.Kind <= correlate.Values) && c.needsNoEvent():
+	case (isTemporal || c.Kind <= sigmawindow.Values) && c.needsNoEvent():
 		return nil, mistake(at, "only a group without events meets the condition, but a group's window opens with its first event; count with a limit above 1")
 	}
 	return fields, nil
@@ -207,7 +207,7 @@ func (c *Correlation) readCondition(section *yaml.Node) (fields []string, _ erro
 
 // needsNoEvent reports whether the limits exclude every count from 1 on.
 func (c *Correlation) needsNoEvent() bool {
-	return c.Kind != correlate.Sequence && slices.ContainsFunc(c.Limits, func(l correlate.Limit) bool {
+	return c.Kind != sigmawindow.Sequence && slices.ContainsFunc(c.Limits, func(l sigmawindow.Limit) bool {
 		return l.Operator == "lt" && l.Number <= 1 || (l.Operator == "lte" || l.Operator == "eq") && l.Number < 1
 	})
 }

@@ -8,7 +8,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/analysis/rules/sigmawindow"
 )
 
 // This file reads pySigma's extended conditions of temporal correlations, such as "a and not b".
@@ -100,29 +100,29 @@ func (l *loader) readExtended(file string, c *Correlation, at *yaml.Node) error 
 	return nil
 }
 
-var logics = map[operator]correlate.Logic{
-	opTest: correlate.Matched,
-	opAnd:  correlate.All,
-	opOr:   correlate.Any,
-	opNot:  correlate.Not,
+var logics = map[operator]sigmawindow.Logic{
+	opTest: sigmawindow.Matched,
+	opAnd:  sigmawindow.All,
+	opOr:   sigmawindow.Any,
+	opNot:  sigmawindow.Not,
 }
 
 // conditionOf converts a parsed condition. It sorts operands into the order of the inputs.
-func conditionOf(n *node, inputs map[string]int) *correlate.Condition {
-	c := &correlate.Condition{Logic: logics[n.op], Input: inputs[n.selection]}
+func conditionOf(n *node, inputs map[string]int) *sigmawindow.Condition {
+	c := &sigmawindow.Condition{Logic: logics[n.op], Input: inputs[n.selection]}
 	for _, child := range n.children {
 		c.Operands = append(c.Operands, conditionOf(child, inputs))
 	}
-	slices.SortStableFunc(c.Operands, func(a, b *correlate.Condition) int { return cmp.Compare(firstInput(a), firstInput(b)) })
+	slices.SortStableFunc(c.Operands, func(a, b *sigmawindow.Condition) int { return cmp.Compare(firstInput(a), firstInput(b)) })
 	return c
 }
 
 // firstInput returns the lowest input of a sorted condition, without the negated ones.
-func firstInput(c *correlate.Condition) int {
+func firstInput(c *sigmawindow.Condition) int {
 	switch c.Logic {
-	case correlate.Matched:
+	case sigmawindow.Matched:
 		return c.Input
-	case correlate.Not:
+	case sigmawindow.Not:
 		return math.MaxInt
 	default:
 		return firstInput(c.Operands[0])

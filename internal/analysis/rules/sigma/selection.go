@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/analysis/rules/sigmawindow"
 	"testudo/internal/platform/sorted"
 )
 
@@ -90,7 +90,7 @@ func parseModifiers(key *yaml.Node, names []string) (m modifiers, _ error) {
 	}
 	takesPosition := m.kind == "" || m.kind == "re" || m.kind == "fieldref"
 	if !isValid || m.transforms != nil && m.kind != "" || m.reFlags != "" && m.kind != "re" || m.position != whole && !takesPosition ||
-		m.timePart != "" && !slices.Contains(correlate.Operators, m.kind) {
+		m.timePart != "" && !slices.Contains(sigmawindow.Operators, m.kind) {
 		return m, mistake(key, "the modifiers of %.100q don't go together; remove one, or use two keys", key.Value)
 	}
 	return m, nil

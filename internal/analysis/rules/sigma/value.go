@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"testudo/internal/analysis/pattern/pcre"
-	"testudo/internal/analysis/rules/correlate"
+	"testudo/internal/analysis/rules/sigmawindow"
 	"testudo/internal/platform/fold"
 )
 
@@ -225,7 +225,7 @@ func numberValue(number string, m *modifiers) (*value, error) {
 	if !ok {
 		return nil, errors.New("it is no number")
 	}
-	limit, read := correlate.Limit{Operator: m.kind, Number: n}, ParseNumber
+	limit, read := sigmawindow.Limit{Operator: m.kind, Number: n}, ParseNumber
 	if part := timeParts[m.timePart]; part != nil {
 		read = func(text string) (float64, bool) {
 			t, ok := parseTime(text)

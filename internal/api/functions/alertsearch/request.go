@@ -1,164 +1,148 @@
-// Package alertsearch answers the API's operations and the commands that search alerts. A
-// Request holds an operation's parameters, and an Answer the member "data" of its answer, as
-// api/openapi.yaml describes them. The local socket carries the same JSON, so a command prints
-// alike whichever way it asks.
 package alertsearch
 
 import (
-	"encoding/base64"
 	"errors"
-	"fmt"
-	"hash/crc32"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 
-	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/api/functions/inbox"
 )
 
-// Operation selects what a Request returns.
-type Operation string
+// maxWanted bounds the groups, and the values of each field, that a request asks for by name.
+const maxWanted = 4000
 
-// The operations.
+// request is a Query for one node. Its Now is set.
+type request struct {
+	Query
+	Chart     axis `json:"chart,omitzero"`      // time axis of Result.Bars
+	GroupAxis axis `json:"group_axis,omitzero"` // time axis of Group.Bars
+
+	// Handover says that the indexer supplies the alerts before reply.Oldest; see Store.find.
+	Handover bool `json:"handover,omitempty"`
+
+	IsShared bool `json:"is_shared,omitempty"` // the reply may be merged with others
+
+	// Lost holds the losses in the period. The Cluster reports them, so a node needn't.
+	Lost []Loss `json:"lost,omitempty"`
+
+	// HasBucket says that the cluster has a bucket. With Bucket, the node searches that instead of its files.
+	HasBucket bool           `json:"has_bucket,omitempty"`
+	Bucket    *bucketRequest `json:"bucket,omitempty"`
+
+	// These don't change the search. They only add to the reply.
+	WantsHeld bool   `json:"wants_held,omitempty"`
+	Wanted    wanted `json:"wanted,omitzero"`
+
+	Inbox inbox.Version `json:"inbox,omitzero"` // with Query.State; a running search keeps its own
+}
+
+// wanted lists the groups and values that other nodes have reported. Each node adds its counts
+// of them, so that the sums over all nodes are exact.
+type wanted struct {
+	Groups []groupKey `json:"groups,omitempty"`
+	Values [][]string `json:"values,omitempty"` // for each of Query.Top
+}
+
+func (w *wanted) isEmpty() bool {
+	return len(w.Groups) == 0 && !slices.ContainsFunc(w.Values, func(values []string) bool { return len(values) > 0 })
+}
+
+// setAxes lets the charts cover the times from first to last.
+func (r *request) setAxes(first, last time.Time) {
+	if r.Bars > 0 {
+		r.Chart = roundAxis(first, last, r.Bars)
+	}
+	if r.Groups > 0 {
+		r.GroupAxis = axis{first.UnixMilli(), (last.UnixMilli()-first.UnixMilli())/GroupBars + 1, GroupBars}
+	}
+}
+
+func (r *request) validate() error {
+	hasAxes := r.Chart.isValid(MaxBars) && r.GroupAxis.isValid(GroupBars) && (r.Groups == 0 || r.GroupAxis.Count > 0)
+	isBounded := len(r.Lost) <= maxWanted && len(r.Wanted.Groups) <= maxWanted && len(r.Wanted.Values) <= len(r.Top)
+	isValid := !r.Now.IsZero() && hasAxes && isBounded
+	for _, values := range r.Wanted.Values {
+		isValid = isValid && len(values) <= maxWanted
+	}
+	if !isValid || !r.Bucket.isValid() {
+		return errors.New("the request exceeds a limit")
+	}
+	return r.Validate()
+}
+
+// axis divides a period into equal intervals. Its times are in milliseconds.
+type axis struct {
+	Start int64 `json:"start"`
+	Step  int64 `json:"step"`
+	Count int   `json:"count"`
+}
+
+func (a axis) isValid(limit int) bool {
+	return a.Count == 0 || a.Count > 0 && a.Count <= limit && a.Step > 0
+}
+
+// index returns the interval of a time. The last one also takes the alerts of a node whose
+// clock is ahead.
+func (a axis) index(ms int64) int { return int(min(max((ms-a.Start)/a.Step, 0), int64(a.Count-1))) }
+
+var roundSteps = []time.Duration{
+	time.Second, 5 * time.Second, 15 * time.Second, 30 * time.Second,
+	time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 15 * time.Minute, 30 * time.Minute,
+	time.Hour, 2 * time.Hour, 3 * time.Hour, 6 * time.Hour, 12 * time.Hour, day, week,
+}
+
 const (
-	List   Operation = "list"
-	Counts Operation = "counts"
-	Top    Operation = "top"
-	Groups Operation = "groups"
-	Follow Operation = "follow"
-	Get    Operation = "get"
+	day  = 24 * time.Hour
+	week = 7 * day
 )
 
-// defaultPeriod is the length of a period whose start isn't given.
-const defaultPeriod = 24 * time.Hour
-
-// Request is one call of an operation. The JSON names are those of the parameters.
-type Request struct {
-	Operation Operation `json:"operation,omitempty"`
-
-	Query    string `json:"query,omitempty"`
-	Since    string `json:"since,omitempty"`
-	Until    string `json:"until,omitempty"`
-	Archives bool   `json:"archives,omitempty"`
-
-	State inbox.State `json:"state,omitempty"` // not for Follow and Get
-
-	Limit     int      `json:"limit,omitempty"`
-	Cursor    string   `json:"cursor,omitempty"`
-	Intervals int      `json:"intervals,omitempty"` // for Counts
-	Fields    []string `json:"fields,omitempty"`    // for Top; nil means the rule
-	Wait      int      `json:"wait,omitempty"`      // for Follow, in seconds
-	Reference string   `json:"reference,omitempty"` // for Get
-
-	Progress bool   `json:"progress,omitempty"`
-	Now      string `json:"now,omitempty"`
-}
-
-// Validate returns an error, worded for users, if r can't be searched for. A mistake in
-// r.Query is an *alertquery.Error.
-func (r *Request) Validate() error {
-	_, err := r.query()
-	return err
-}
-
-// query returns the valid query for r.
-func (r *Request) query() (q alertapi.Query, err error) {
-	q = alertapi.Query{Text: r.Query, Since: r.Since, Until: r.Until, Archives: r.Archives, State: r.State}
-	switch r.Operation {
-	case List:
-		q.Rows, q.JSON = r.Limit, true
-	case Counts:
-		q.Count, q.Bars = true, r.Intervals
-	case Top:
-		q.Top, q.Values = r.Fields, r.Limit
-		if len(q.Top) == 0 {
-			q.Top = []string{"rule"}
+// roundAxis covers the times from first to last with at most limit intervals of a round length.
+func roundAxis(first, last time.Time, limit int) axis {
+	for i, step := 0, time.Duration(0); ; i++ {
+		if i < len(roundSteps) {
+			step = roundSteps[i]
+		} else {
+			step *= 2
 		}
-	case Groups:
-		q.Groups = r.Limit
-	case Follow:
-		q.Rows = r.Limit
-		return q, q.Validate()
-	case Get:
-		if !idForm.MatchString(r.Reference) {
-			_, _, err = parseReference(r.Reference)
-		}
-		return q, err
-	default:
-		return q, fmt.Errorf("there is no operation %.40q", r.Operation)
-	}
-	if q.Now, q.Cursor, err = r.continued(); err != nil {
-		return q, err
-	}
-	if _, until, err := alertquery.Period("", q.Until, q.Now); err != nil {
-		return q, fmt.Errorf("until: %w", err)
-	} else if q.Since == "" {
-		if until.IsZero() {
-			until = q.Now
-		}
-		q.Since = time.UnixMilli(max(until.Add(-defaultPeriod).UnixMilli(), 0)).UTC().Format(time.RFC3339Nano)
-	}
-	if _, _, err := alertquery.Period(q.Since, "", q.Now); err != nil {
-		return q, fmt.Errorf("since: %w", err)
-	}
-	return q, q.Validate()
-}
-
-// continued returns the time from which r counts back, and the cursor for package alertapi.
-func (r *Request) continued() (now time.Time, after string, err error) {
-	now = time.Now()
-	if r.Now != "" {
-		if now, err = time.Parse(time.RFC3339, r.Now); err != nil || now.Unix() <= 0 {
-			return now, "", fmt.Errorf("now: %.60q isn't a time; copy the member now of an answer", r.Now)
+		a := axis{Start: first.Truncate(step).UnixMilli(), Step: step.Milliseconds()}
+		if a.Count = int((last.UnixMilli()-a.Start)/a.Step) + 1; a.Count <= limit || step > 5000*week {
+			a.Count = min(a.Count, limit)
+			return a
 		}
 	}
-	now = now.UTC().Truncate(time.Millisecond)
-	if r.Cursor == "" {
-		return now, "", nil
-	}
-	content, err := r.openCursor()
-	if err != nil {
-		return now, "", err
-	}
-	digits, encoded, _ := strings.Cut(content, ".")
-	ms, timeErr := strconv.ParseInt(digits, 10, 48)
-	place, err := base64.RawURLEncoding.DecodeString(encoded)
-	if timeErr != nil || err != nil {
-		return now, "", alertapi.ErrCursor
-	}
-	if r.Now != "" && ms != now.UnixMilli() {
-		return now, "", errors.New("now differs from that of the cursor's first page; leave it out")
-	}
-	return time.UnixMilli(ms).UTC(), string(place), nil
 }
 
-// pageCursor returns the cursor for the page after found, or "" if there is none. It holds
-// found.Now, so that a relative period doesn't move between pages.
-func (r *Request) pageCursor(found *alertapi.Result) string {
-	if found.Older == "" {
-		return ""
-	}
-	return r.sealCursor(fmt.Sprintf("%d.%s", found.Now.UnixMilli(), base64.RawURLEncoding.EncodeToString([]byte(found.Older))))
-}
+// reply is a node's answer to a request.
+type reply struct {
+	Done     bool          `json:"done"`
+	Progress float64       `json:"progress"`
+	Took     time.Duration `json:"took"`
 
-// sealCursor prefixes content with a checksum of it and of the parameters that select alerts.
-// Otherwise a client that forgot one of them would get the pages of another search.
-func (r *Request) sealCursor(content string) string {
-	since := r.Since
-	if r.Operation == Follow { // it has no effect after the first request
-		since = ""
-	}
-	search := fmt.Appendf(nil, "%q %q %q %q %t %q%s", r.Operation, r.Query, since, r.Until, r.Archives, content, r.State)
-	return fmt.Sprintf("%08x.%s", crc32.ChecksumIEEE(search), content)
-}
+	Oldest time.Time `json:"oldest,omitzero"`  // the start of the node's records; zero if it has none
+	Pruned bool      `json:"pruned,omitempty"` // it had earlier records, which were deleted
 
-// openCursor returns the content of r.Cursor, which is empty if r has none.
-func (r *Request) openCursor() (string, error) {
-	_, content, _ := strings.Cut(r.Cursor, ".")
-	if r.Cursor != "" && r.sealCursor(content) != r.Cursor {
-		return "", errors.New("the cursor is damaged, or belongs to another search; repeat query, since, until, state and archives unchanged")
-	}
-	return content, nil
+	Rows     []Row  `json:"rows"` // in the order of compareRows
+	More     bool   `json:"more"` // further rows follow
+	Counts   Counts `json:"counts"`
+	AnyLevel Counts `json:"any_level"`
+	Bars     []Bar  `json:"bars"`
+
+	Top    []nodeTop  `json:"top"`
+	Groups nodeGroups `json:"groups"`
+
+	Problems []string `json:"problems"` // sentences about files that weren't fully searched
+
+	// Only with request.HasBucket.
+	Deleted []string          `json:"deleted,omitempty"` // the Problems about deleted files
+	Disk    uint64            `json:"disk,omitempty"`    // see alertbucket.Life
+	Held    *alertbucket.Held `json:"held,omitempty"`    // with request.WantsHeld
+	Bucket  *bucketReply      `json:"bucket,omitempty"`  // with request.Bucket, once Done
+
+	// HasFormers says that the period has alerts of a former holder of a selected id, whether or
+	// not they match the query.
+	HasFormers bool `json:"has_formers,omitempty"`
+
+	HasStates bool `json:"has_marks,omitempty"` // the node has applied Query.State
+	Withholds bool `json:"withholds"`           // always true; see errOutdated
 }

@@ -42,7 +42,7 @@ type GroupStates struct {
 	devices map[Key]*Group
 }
 
-// agentKey is a Key without a host, which is much quicker to hash (BenchmarkInbox in alertapi).
+// agentKey is a Key without a host, which is much quicker to hash (BenchmarkInbox in alertsearch).
 type agentKey struct {
 	rule  int32
 	agent agent.ID

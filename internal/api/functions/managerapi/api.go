@@ -16,7 +16,7 @@ import (
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/dropped"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -93,7 +93,7 @@ type API struct {
 
 	// writing is a lock, held while ossec.conf is replaced and validated.
 	writing chan struct{}
-	dropped *dropped.Log
+	dropped *droppedinput.Log
 }
 
 // New returns an API for the node that cfg describes.
@@ -104,7 +104,7 @@ func New(cfg Config) *API {
 	}
 	return &API{
 		cfg: cfg, daemons: Daemons{Dir: cfg.Dir, Embedded: cfg.Embedded, Starting: cfg.Starting, StandIns: cfg.StandIns, ExecServed: cfg.ExecServed, Changed: cfg.Changed},
-		writing: make(chan struct{}, 1), dropped: dropped.New(cfg.Log, cfg.Metrics),
+		writing: make(chan struct{}, 1), dropped: droppedinput.New(cfg.Log, cfg.Metrics),
 	}
 }
 

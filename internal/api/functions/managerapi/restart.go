@@ -11,8 +11,8 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/lifecycle"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -75,7 +75,7 @@ func (a *API) askRestart(ctx context.Context) error {
 
 // lock locks lockFile. If another process holds the lock, it retries until ctx is done.
 func (a *API) lock(ctx context.Context) (unlock func(), err error) {
-	file, err := owned.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
+	file, err := fileowner.OpenFile(a.path(lockFile), os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o640)
 	if err != nil {
 		return nil, errcode.Wrap(errcode.ExecQueueRefused, nil, err)
 	}

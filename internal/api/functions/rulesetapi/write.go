@@ -14,8 +14,8 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/errcode"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
 )
@@ -293,7 +293,7 @@ func (a *API) unlink(c *dapi.Call, k *kind, dir, name string, confirm func() err
 	case info.IsDir():
 		return errcode.New(errcode.UploadNotDeleted, nil)
 	}
-	removal.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
+	deletemark.Announce(a.cfg.Home, path.Join(k.userDir, t.relPath))
 	if k == listKind {
 		// Remove the compiled list first, so that a failure cannot leave a compiled
 		// list without its source file.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 )
 
 func TestServer_BehindLoadBalancer(t *testing.T) {
@@ -20,7 +20,7 @@ func TestServer_BehindLoadBalancer(t *testing.T) {
 		{"192.0.2.1/32", header, ""},
 	} {
 		f := start(t, plainHTTP, func(cfg *Config) {
-			cfg.Proxy = &proxy.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix(c.trusted)}, Log: cfg.Log}
+			cfg.Proxy = &realip.Gate{Trusted: []netip.Prefix{netip.MustParsePrefix(c.trusted)}, Log: cfg.Log}
 			cfg.Page = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if !strings.HasPrefix(r.RemoteAddr, c.want+":") {
 					t.Errorf("%+v: the page sees %s", c, r.RemoteAddr)

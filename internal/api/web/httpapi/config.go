@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/gctune"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -53,7 +53,7 @@ type Config struct {
 	Log     *slog.Logger
 
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
-	Proxy       *proxy.Gate         // finds the client behind a load balancer; may be nil
+	Proxy       *realip.Gate        // finds the client behind a load balancer; may be nil
 }
 
 // Limits are the bounds that api.yaml doesn't set (docs/reference/api.md#limits).

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
-	"testudo/internal/platform/proxy"
+	"testudo/internal/platform/realip"
 	"testudo/internal/platform/status"
 )
 
@@ -111,7 +111,7 @@ func (t *connections) closeAll() {
 type connection struct {
 	net.Conn
 	table   *connections
-	gate    *proxy.Gate  // nil after the first Read
+	gate    *realip.Gate // nil after the first Read
 	address netip.Addr   // client address; the first Read may change it while holding table.mu
 	closed  bool         // guarded by table.mu
 	trusted atomic.Bool  // a request on it had valid credentials
@@ -189,7 +189,7 @@ func (c *connection) Close() error {
 type admitting struct {
 	net.Listener
 	conns *connections
-	gate  *proxy.Gate
+	gate  *realip.Gate
 }
 
 // Accept returns the next connection that the connection table admits. It closes rejected

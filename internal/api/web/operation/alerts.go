@@ -10,14 +10,14 @@ import (
 	"time"
 
 	"testudo/internal/api/call/rbac"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/errcode"
 )
 
-// Alerts searches the alerts of all nodes. *alertsearch.Service implements it.
+// Alerts searches the alerts of all nodes. *searchapi.Service implements it.
 type Alerts interface {
-	Run(ctx context.Context, who alertapi.User, r alertsearch.Request) (*alertsearch.Answer, error)
+	Run(ctx context.Context, who alertsearch.User, r searchapi.Request) (*searchapi.Answer, error)
 }
 
 // defaultTimeout stands in for a Config.Timeout of 0.
@@ -25,12 +25,12 @@ const defaultTimeout = 10 * time.Second
 
 // searchAlerts returns the handler of an operation on alerts. It sends no call of the contract,
 // because a search asks each node several times.
-func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context, *request) (*Answer, error) {
+func searchAlerts(operation searchapi.Operation) func(*Runner, context.Context, *request) (*Answer, error) {
 	return func(r *Runner, ctx context.Context, q *request) (*Answer, error) {
 		if q.who.Permissions.DeniesAll("agent:read", "agent:id") {
 			return nil, rbac.Denied("agent:id")
 		}
-		search := alertsearch.Request{Operation: operation}
+		search := searchapi.Request{Operation: operation}
 		params, err := json.Marshal(q.params)
 		if err != nil {
 			return nil, err
@@ -38,13 +38,13 @@ func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context
 		if err := json.Unmarshal(params, &search); err != nil {
 			return nil, err
 		}
-		if !q.params.flag("wait_for_complete") && !search.Progress && operation != alertsearch.Follow { // the last two limit themselves
+		if !q.params.flag("wait_for_complete") && !search.Progress && operation != searchapi.Follow { // the last two limit themselves
 			var cancel context.CancelFunc
 			ctx, cancel = context.WithTimeout(ctx, cmp.Or(r.cfg.Timeout, defaultTimeout))
 			defer cancel()
 		}
-		found, err := r.cfg.Alerts.Run(ctx, alertapi.User{Name: q.who.User, Permissions: q.who.Permissions}, search)
-		if refused, ok := errors.AsType[*alertsearch.Refusal](err); ok {
+		found, err := r.cfg.Alerts.Run(ctx, alertsearch.User{Name: q.who.User, Permissions: q.who.Permissions}, search)
+		if refused, ok := errors.AsType[*searchapi.Refusal](err); ok {
 			return refuseSearch(refused)
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
@@ -59,7 +59,7 @@ func searchAlerts(operation alertsearch.Operation) func(*Runner, context.Context
 	}
 }
 
-func refuseSearch(refused *alertsearch.Refusal) (*Answer, error) {
+func refuseSearch(refused *searchapi.Refusal) (*Answer, error) {
 	a := Refusal(refused.Status, refused.Text)
 	if refused.Mistake == nil {
 		return a, nil
@@ -71,11 +71,11 @@ func refuseSearch(refused *alertsearch.Refusal) (*Answer, error) {
 
 // renderSearch doesn't use a printer, which would rewrite an alert that has a member named
 // like the cluster protocol's timestamps.
-func renderSearch(found *alertsearch.Answer, pretty bool) (*Answer, error) {
+func renderSearch(found *searchapi.Answer, pretty bool) (*Answer, error) {
 	envelope := struct {
-		Data    *alertsearch.Answer `json:"data"`
-		Message string              `json:"message,omitempty"`
-		Error   int                 `json:"error"`
+		Data    *searchapi.Answer `json:"data"`
+		Message string            `json:"message,omitempty"`
+		Error   int               `json:"error"`
 	}{Data: found}
 	switch {
 	case found.Search != nil && !found.Done:
@@ -87,6 +87,6 @@ func renderSearch(found *alertsearch.Answer, pretty bool) (*Answer, error) {
 	if pretty {
 		indent = "   "
 	}
-	body, err := alertsearch.Encode(envelope, indent)
+	body, err := searchapi.Encode(envelope, indent)
 	return &Answer{Status: http.StatusOK, ContentType: typeJSON, body: body}, err
 }

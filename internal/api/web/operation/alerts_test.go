@@ -11,19 +11,19 @@ import (
 	"time"
 
 	"testudo/internal/api/contract"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/testkit/sample"
 )
 
 // fakeAlerts records the last request, and answers it after a delay.
 type fakeAlerts struct {
-	request alertsearch.Request
-	answer  alertsearch.Answer
+	request searchapi.Request
+	answer  searchapi.Answer
 	delay   time.Duration
 }
 
-func (f *fakeAlerts) Run(ctx context.Context, _ alertapi.User, r alertsearch.Request) (*alertsearch.Answer, error) {
+func (f *fakeAlerts) Run(ctx context.Context, _ alertsearch.User, r searchapi.Request) (*searchapi.Answer, error) {
 	f.request = r
 	select {
 	case <-time.After(f.delay):
@@ -36,7 +36,7 @@ func (f *fakeAlerts) Run(ctx context.Context, _ alertapi.User, r alertsearch.Req
 func TestAlerts_UseEveryParameter(t *testing.T) {
 	alerts := &fakeAlerts{}
 	c := newFakeCluster(func(cfg *Config) { cfg.Alerts = alerts })
-	sent := func(s sample.Request) alertsearch.Request {
+	sent := func(s sample.Request) searchapi.Request {
 		c.ask(t, admin, s.Line(), "")
 		return alerts.request
 	}
@@ -62,14 +62,14 @@ func TestAlerts_NeverPassForWholeUnlessTheyAre(t *testing.T) {
 		c := newFakeCluster(func(cfg *Config) { cfg.Alerts = alerts })
 		for _, test := range []struct {
 			query  string
-			answer alertsearch.Answer
+			answer searchapi.Answer
 			status int
 			want   string
 		}{
-			{"", alertsearch.Answer{}, http.StatusInternalServerError, `Add wait_for_complete=true, or search a shorter period.", "error": 3021}`},
-			{"progress=true", alertsearch.Answer{Search: &alertsearch.Search{Now: "T"}}, http.StatusOK, `repeat the request with now=T","error":2}`},
-			{"wait_for_complete=true", alertsearch.Answer{}, http.StatusOK, `see data.gaps","error":2}`},
-			{"wait_for_complete=true", alertsearch.Answer{Complete: true, Items: []alertsearch.Item{{Alert: json.RawMessage(alert)}}}, http.StatusOK, alert + `}]},"error":0}`},
+			{"", searchapi.Answer{}, http.StatusInternalServerError, `Add wait_for_complete=true, or search a shorter period.", "error": 3021}`},
+			{"progress=true", searchapi.Answer{Search: &searchapi.Search{Now: "T"}}, http.StatusOK, `repeat the request with now=T","error":2}`},
+			{"wait_for_complete=true", searchapi.Answer{}, http.StatusOK, `see data.gaps","error":2}`},
+			{"wait_for_complete=true", searchapi.Answer{Complete: true, Items: []searchapi.Item{{Alert: json.RawMessage(alert)}}}, http.StatusOK, alert + `}]},"error":0}`},
 		} {
 			alerts.answer = test.answer
 			if a := c.ask(t, admin, "GET /alerts?"+test.query, ""); a.Status != test.status || !strings.Contains(string(a.Bytes()), test.want) {

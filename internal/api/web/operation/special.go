@@ -11,19 +11,19 @@ import (
 	"time"
 
 	"testudo/internal/api/call/result"
-	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/platform/jsontext"
 )
 
 // specials holds the handlers of the operations that need more than a single function call.
 var specials = map[string]func(*Runner, context.Context, *request) (*Answer, error){
 	"GET /":                                    (*Runner).info,
-	"GET /alerts":                              searchAlerts(alertsearch.List),
-	"GET /alerts/counts":                       searchAlerts(alertsearch.Counts),
-	"GET /alerts/top":                          searchAlerts(alertsearch.Top),
-	"GET /alerts/groups":                       searchAlerts(alertsearch.Groups),
-	"GET /alerts/follow":                       searchAlerts(alertsearch.Follow),
-	"GET /alerts/{reference}":                  searchAlerts(alertsearch.Get),
+	"GET /alerts":                              searchAlerts(searchapi.List),
+	"GET /alerts/counts":                       searchAlerts(searchapi.Counts),
+	"GET /alerts/top":                          searchAlerts(searchapi.Top),
+	"GET /alerts/groups":                       searchAlerts(searchapi.Groups),
+	"GET /alerts/follow":                       searchAlerts(searchapi.Follow),
+	"GET /alerts/{reference}":                  searchAlerts(searchapi.Get),
 	"GET /commands/{command}":                  (*Runner).command,
 	"POST /commands/{command}":                 (*Runner).command,
 	"GET /agents/stats/distinct":               (*Runner).distinctAgents,

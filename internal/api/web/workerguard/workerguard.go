@@ -22,7 +22,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/web/operation"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/installation/errcode"
@@ -99,7 +99,7 @@ var pageCalls = map[string]pageCall{
 func asUser(user rbac.Permissions, _ *dapi.Request) (rbac.Permissions, error) { return user, nil }
 
 func asSearcher(user rbac.Permissions, _ *dapi.Request) (rbac.Permissions, error) {
-	return alertapi.Narrow(user)
+	return alertsearch.Narrow(user)
 }
 
 // asClusterViewer lets the web UI of any worker have the state of nodes and files, which it filters itself.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/platform/distinct"
 )
 
@@ -33,8 +33,8 @@ const (
 
 // Alerts holds the counts of the period. Its rows are the groups that most deserve a look.
 type Alerts struct {
-	Table[alertsearch.Group]
-	alertsearch.Totals
+	Table[searchapi.Group]
+	searchapi.Totals
 	Levels []Level   // the highest first
 	Oldest time.Time // set if the stored alerts begin only after the period's start
 }
@@ -46,7 +46,7 @@ type Level struct{ Level, Count int }
 type Standard struct {
 	Name   string
 	Tagged int // alerts with at least one of its tags
-	alertapi.Top
+	alertsearch.Top
 }
 
 var standards = []struct{ name, field string }{
@@ -72,23 +72,23 @@ func (s *Scope) inGroup(query string) string {
 
 // search finishes a search, by default of the report's period, and notes its limits in l. It returns
 // nil after a failure.
-func (c *collector) search(ctx context.Context, l *Limits, r alertsearch.Request) *alertsearch.Answer {
+func (c *collector) search(ctx context.Context, l *Limits, r searchapi.Request) *searchapi.Answer {
 	if r.Since == "" {
 		r.Since = bound(c.Since)
 		r.Until = bound(c.Until)
 	}
 	r.Progress = true
-	a, err := alertsearch.Finish(ctx, c.ask.Alerts, &r, c.ask.Progress)
+	a, err := searchapi.Finish(ctx, c.ask.Alerts, &r, c.ask.Progress)
 	if err != nil {
 		l.Failure = c.ask.Explain(err)
 		return nil
 	}
-	if a.Search == nil || len(a.Fields) != len(r.Fields) || a.Totals == nil && r.Operation != alertsearch.List {
+	if a.Search == nil || len(a.Fields) != len(r.Fields) || a.Totals == nil && r.Operation != searchapi.List {
 		l.Failure = "The node’s answer has no results."
 		return nil
 	}
 	for _, gap := range a.Gaps {
-		l.Gaps = distinct.Append(l.Gaps, alertsearch.GapText(gap))
+		l.Gaps = distinct.Append(l.Gaps, searchapi.GapText(gap))
 	}
 	gaps, _ := c.splitNotes(a.Notes)
 	l.Gaps = distinct.Append(l.Gaps, gaps...)
@@ -97,8 +97,8 @@ func (c *collector) search(ctx context.Context, l *Limits, r alertsearch.Request
 
 func (c *collector) addAlerts(ctx context.Context) {
 	s := &c.Alerts
-	a := c.search(ctx, &s.Limits, alertsearch.Request{
-		Operation: alertsearch.Top,
+	a := c.search(ctx, &s.Limits, searchapi.Request{
+		Operation: searchapi.Top,
 		Query:     c.inGroup(""),
 		Fields:    []string{alertquery.RuleLevel},
 		Limit:     maxLevels,
@@ -116,11 +116,11 @@ func (c *collector) addAlerts(ctx context.Context) {
 		s.Levels = append(s.Levels, Level{level, v.Count})
 	}
 	slices.SortFunc(s.Levels, func(a, b Level) int { return b.Level - a.Level })
-	c.addGroups(ctx, &s.Table, "level:>="+strconv.Itoa(alertapi.Medium), notableGroups)
+	c.addGroups(ctx, &s.Table, "level:>="+strconv.Itoa(alertsearch.Medium), notableGroups)
 }
 
-func (c *collector) addGroups(ctx context.Context, t *Table[alertsearch.Group], query string, limit int) {
-	r := alertsearch.Request{Operation: alertsearch.Groups, Query: c.inGroup(query), Limit: limit}
+func (c *collector) addGroups(ctx context.Context, t *Table[searchapi.Group], query string, limit int) {
+	r := searchapi.Request{Operation: searchapi.Groups, Query: c.inGroup(query), Limit: limit}
 	if a := c.search(ctx, &t.Limits, r); a != nil {
 		t.Rows = a.Groups
 		t.IsCut = a.More
@@ -129,7 +129,7 @@ func (c *collector) addGroups(ctx context.Context, t *Table[alertsearch.Group], 
 
 // addCompliance reads the tags from the alerts, because the rules may have changed since.
 func (c *collector) addCompliance(ctx context.Context) {
-	r := alertsearch.Request{Operation: alertsearch.Top, Query: c.inGroup(""), Limit: maxTags}
+	r := searchapi.Request{Operation: searchapi.Top, Query: c.inGroup(""), Limit: maxTags}
 	for _, s := range standards {
 		r.Fields = append(r.Fields, s.field)
 	}
@@ -162,8 +162,8 @@ func (c *collector) addIncidents(ctx context.Context) {
 	c.addGroups(ctx, &c.Outages, outageQuery, maxRows)
 }
 
-func (c *collector) addList(ctx context.Context, t *Table[alertsearch.Item], query string) {
-	r := alertsearch.Request{Operation: alertsearch.List, Query: query, Limit: maxRows}
+func (c *collector) addList(ctx context.Context, t *Table[searchapi.Item], query string) {
+	r := searchapi.Request{Operation: searchapi.List, Query: query, Limit: maxRows}
 	if a := c.search(ctx, &t.Limits, r); a != nil {
 		t.Rows = a.Items
 		t.IsCut = a.Cursor != ""

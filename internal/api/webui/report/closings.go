@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/distinct"
 )
@@ -43,9 +43,9 @@ type Thread struct {
 	Entries []*inbox.Entry // the oldest first
 	Omitted int            // further entries
 
-	Open     *alertsearch.Group // the group's alerts that are open now; may be nil
-	IsClosed bool               // a complete search has found none
-	Since    time.Time          // where that search began; zero for all time
+	Open     *searchapi.Group // the group's alerts that are open now; may be nil
+	IsClosed bool             // a complete search has found none
+	Since    time.Time        // where that search began; zero for all time
 }
 
 type threadKey struct {
@@ -166,7 +166,7 @@ func threadsOf(entries []*inbox.Entry) (threads []*Thread) {
 		switch t := known[keyOf(e)]; {
 		case e.Action != inbox.Close:
 		case t != nil:
-			t.Title = alertapi.CommonTitle(t.Title, e.Description)
+			t.Title = alertsearch.CommonTitle(t.Title, e.Description)
 		default:
 			t = &Thread{Closing: e, Title: e.Description}
 			known[keyOf(e)] = t
@@ -198,12 +198,12 @@ func (c *collector) addStates(ctx context.Context, threads []*Thread) {
 		}
 	}
 	var l Limits
-	a := c.search(ctx, &l, alertsearch.Request{
-		Operation: alertsearch.Groups,
+	a := c.search(ctx, &l, searchapi.Request{
+		Operation: searchapi.Groups,
 		Query:     strings.Join(conditions, " or "),
 		Since:     bound(since),
 		State:     inbox.Open,
-		Limit:     alertapi.MaxGroups,
+		Limit:     alertsearch.MaxGroups,
 	})
 	if a == nil {
 		c.Closings.Gaps = distinct.Append(c.Closings.Gaps, "The groups’ present states are unknown. "+l.Failure)
@@ -211,7 +211,7 @@ func (c *collector) addStates(ctx context.Context, threads []*Thread) {
 	}
 	c.Closings.Gaps = distinct.Append(c.Closings.Gaps, l.Gaps...)
 	for _, t := range threads {
-		i := slices.IndexFunc(a.Groups, func(g alertsearch.Group) bool {
+		i := slices.IndexFunc(a.Groups, func(g searchapi.Group) bool {
 			return newThreadKey(g.Rule, g.AgentID, g.AgentName) == keyOf(t.Closing)
 		})
 		t.IsClosed = i < 0 && a.Complete && !a.More

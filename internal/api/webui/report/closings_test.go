@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 )
 
 func may(day int) time.Time { return time.Date(2020, 5, day, 0, 0, 0, 0, time.UTC) }
 
 // closingsOf reports on 10 to 20 May. Each search needs a second request, and then ends with open.
-func closingsOf(t *testing.T, entries []*inbox.Entry, open alertsearch.Answer) Closings {
+func closingsOf(t *testing.T, entries []*inbox.Entry, open searchapi.Answer) Closings {
 	c := collector{Report: &Report{Scope: Scope{Since: may(10), Until: may(20)}}, ask: Cluster{
 		History: func(_ context.Context, q inbox.HistoryQuery) (*inbox.History, error) {
 			since, until, err := alertquery.Period(q.Since, q.Until, time.Now())
@@ -26,12 +26,12 @@ func closingsOf(t *testing.T, entries []*inbox.Entry, open alertsearch.Answer) C
 			slices.Reverse(found)
 			return &inbox.History{Items: found[q.Offset:min(q.Offset+q.Limit, len(found))], Total: len(found)}, err
 		},
-		Alerts: func(_ context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
+		Alerts: func(_ context.Context, r searchapi.Request) (*searchapi.Answer, error) {
 			if r.Now == "" {
-				return &alertsearch.Answer{Search: &alertsearch.Search{Now: bound(may(30))}}, r.Validate()
+				return &searchapi.Answer{Search: &searchapi.Search{Now: bound(may(30))}}, r.Validate()
 			}
-			open.Search = &alertsearch.Search{Done: true}
-			open.Totals = new(alertsearch.Totals)
+			open.Search = &searchapi.Search{Done: true}
+			open.Totals = new(searchapi.Totals)
 			return &open, nil
 		},
 		Explain:  error.Error,
@@ -49,7 +49,7 @@ func TestClosings_StoryReachesBeyondThePeriod(t *testing.T) {
 	got := closingsOf(t, []*inbox.Entry{
 		act(1, 1, inbox.Close, "old"), act(9, 1, inbox.Take, "taken"), act(11, 1, inbox.Close, "closed"),
 		act(12, 2, inbox.Note, "other"), act(20, 2, inbox.Close, "late"), act(25, 1, inbox.Note, "noted"),
-	}, alertsearch.Answer{Complete: true})
+	}, searchapi.Answer{Complete: true})
 	var texts []string
 	for _, thread := range got.Rows {
 		for _, e := range thread.Entries {
@@ -62,10 +62,10 @@ func TestClosings_StoryReachesBeyondThePeriod(t *testing.T) {
 }
 
 func TestClosings_UnknownStateIsNotClosed(t *testing.T) {
-	for name, open := range map[string]alertsearch.Answer{
-		"a node is missing": {Gaps: []alertapi.Gap{{Node: "b"}}},
+	for name, open := range map[string]searchapi.Answer{
+		"a node is missing": {Gaps: []alertsearch.Gap{{Node: "b"}}},
 		"too many groups":   {Complete: true, More: true},
-		"no inbox":          {Complete: true, Groups: []alertsearch.Group{{Rule: 1, AgentID: "001"}}},
+		"no inbox":          {Complete: true, Groups: []searchapi.Group{{Rule: 1, AgentID: "001"}}},
 	} {
 		if got := closingsOf(t, []*inbox.Entry{act(11, 1, inbox.Close, "")}, open).Rows[0]; got.IsClosed || got.Open != nil {
 			t.Errorf("%s: got %+v", name, got)
@@ -78,7 +78,7 @@ func TestClosings_SayWhatIsCut(t *testing.T) {
 	for i := range maxEntries + 1 {
 		entries = append(entries, act(11, i%1000, inbox.Close, ""))
 	}
-	got := closingsOf(t, entries, alertsearch.Answer{Complete: true})
+	got := closingsOf(t, entries, searchapi.Answer{Complete: true})
 	if len(got.Rows) != maxThreads || !got.IsCut || got.Total != 1000 || len(got.Gaps) != 1 {
 		t.Errorf("%d of %d groups are listed, with the gaps %q", len(got.Rows), got.Total, got.Gaps)
 	}
@@ -91,7 +91,7 @@ func TestClosings_SearchCoversThePeriodAndTheClosedAlerts(t *testing.T) {
 	for first, want := range map[int]int{5: 5, 14: 10} {
 		closing := act(15, 1, inbox.Close, "")
 		closing.First = may(first)
-		if got := closingsOf(t, []*inbox.Entry{closing}, alertsearch.Answer{}).Rows[0].Since; !got.Equal(may(want)) {
+		if got := closingsOf(t, []*inbox.Entry{closing}, searchapi.Answer{}).Rows[0].Since; !got.Equal(may(want)) {
 			t.Errorf("closed from %d May: searched from %v", first, got)
 		}
 	}
@@ -101,7 +101,7 @@ func TestClosings_NamesTellOnlyNodesApart(t *testing.T) {
 	for id, want := range map[string]bool{"000": true, "001": false} {
 		closing := act(15, 1, inbox.Close, "")
 		closing.AgentID = id
-		open := alertsearch.Answer{Complete: true, Groups: []alertsearch.Group{{Rule: 1, AgentID: id, AgentName: "other"}}}
+		open := searchapi.Answer{Complete: true, Groups: []searchapi.Group{{Rule: 1, AgentID: id, AgentName: "other"}}}
 		if got := closingsOf(t, []*inbox.Entry{closing}, open).Rows[0].IsClosed; got != want {
 			t.Errorf("agent %s: closed is %v", id, got)
 		}
@@ -109,7 +109,7 @@ func TestClosings_NamesTellOnlyNodesApart(t *testing.T) {
 }
 
 func TestClosings_AcceptedLossLeavesTheStateKnown(t *testing.T) {
-	open := alertsearch.Answer{Complete: true, Notes: []string{"The alerts of b are gone."}}
+	open := searchapi.Answer{Complete: true, Notes: []string{"The alerts of b are gone."}}
 	got := closingsOf(t, []*inbox.Entry{act(11, 1, inbox.Close, "")}, open)
 	if !got.Rows[0].IsClosed || len(got.Gaps) != 1 {
 		t.Errorf("got %+v, with the gaps %q", got.Rows[0], got.Gaps)

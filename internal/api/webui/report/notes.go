@@ -1,7 +1,7 @@
 package report
 
 import (
-	"testudo/internal/api/functions/alertapi"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -15,7 +15,7 @@ var remark = lazyregexp.New(`come from the (bucket|indexer|indexer, because it h
 func (s *Scope) splitNotes(notes []string) (gaps, remarks []string) {
 	for _, note := range notes {
 		switch {
-		case note == alertapi.GroupHint(s.Group): // the reader hasn't written the query
+		case note == alertsearch.GroupHint(s.Group): // the reader hasn't written the query
 		case remark.MatchString(note):
 			remarks = append(remarks, note)
 		default:

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"testudo/internal/api/functions/alertapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/searchapi"
 )
 
 func TestLacks_IncludeNotesAboutMissingData(t *testing.T) {
@@ -15,13 +15,13 @@ func TestLacks_IncludeNotesAboutMissingData(t *testing.T) {
 		"The list of known exploited CVEs is missing.":                                     1,
 		"Some or all alerts of b come from the bucket.":                                    0,
 		"Snaps and language packages aren't scanned.":                                      0,
-		alertapi.GroupHint("web"):                                                          0,
+		alertsearch.GroupHint("web"):                                                       0,
 	} {
 		c := collector{Report: &Report{Scope: Scope{Group: "web"}}}
-		c.ask.Alerts = func(_ context.Context, r alertsearch.Request) (*alertsearch.Answer, error) {
-			return &alertsearch.Answer{
-				Complete: true, Notes: []string{note}, Search: &alertsearch.Search{Done: true},
-				Totals: new(alertsearch.Totals), Fields: make([]alertapi.Top, len(r.Fields)),
+		c.ask.Alerts = func(_ context.Context, r searchapi.Request) (*searchapi.Answer, error) {
+			return &searchapi.Answer{
+				Complete: true, Notes: []string{note}, Search: &searchapi.Search{Done: true},
+				Totals: new(searchapi.Totals), Fields: make([]alertsearch.Top, len(r.Fields)),
 			}, nil
 		}
 		c.addAlerts(t.Context())

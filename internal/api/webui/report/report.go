@@ -12,9 +12,9 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/input/source"
-	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/platform/distinct"
 )
 
@@ -30,7 +30,7 @@ var ErrNoMembers = errors.New("the group doesn't exist, or has no agent that you
 
 // Cluster answers questions with one user's permissions.
 type Cluster struct {
-	Alerts  func(context.Context, alertsearch.Request) (*alertsearch.Answer, error)
+	Alerts  func(context.Context, searchapi.Request) (*searchapi.Answer, error)
 	History func(context.Context, inbox.HistoryQuery) (*inbox.History, error)
 	Sources func(ctx context.Context, match string) (source.List, error)
 	// Agents returns the AgentFields of the first agents, by ID, that match the API's parameter q.
@@ -98,9 +98,9 @@ type Report struct {
 	Alerts     Alerts
 	Compliance Table[Standard]
 	Closings   Closings
-	Silences   Table[alertsearch.Item]
-	Losses     Table[alertsearch.Item]
-	Outages    Table[alertsearch.Group]
+	Silences   Table[searchapi.Item]
+	Losses     Table[searchapi.Item]
+	Outages    Table[searchapi.Group]
 
 	// These describe the present.
 	Updates Facts[fleetapi.Update]

@@ -12,8 +12,8 @@ import (
 	"path/filepath"
 	"syscall"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 const (
@@ -45,7 +45,7 @@ func CreateKey(path string) (Key, error) {
 // replaces an existing key.
 func createFile(path, text string) error {
 	dir := filepath.Dir(path)
-	f, err := owned.CreateTemp(dir, ".masters-key-*")
+	f, err := fileowner.CreateTemp(dir, ".masters-key-*")
 	if err != nil {
 		return err
 	}

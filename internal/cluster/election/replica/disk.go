@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"testudo/internal/cluster/election/replica/logstore"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 const (
@@ -50,7 +50,7 @@ func createDisk(cfg Config, id identity, t *tables, term uint64) (err error) {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	if err := owned.MkdirAll(dir, dirMode); err != nil {
+	if err := fileowner.MkdirAll(dir, dirMode); err != nil {
 		return err
 	}
 	store, err := logstore.Open(dir, cfg.storeOptions())

@@ -14,8 +14,8 @@ import (
 	"testudo/internal/cluster/election/replica/content"
 	"testudo/internal/cluster/election/replica/logstore"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/owned"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -82,7 +82,7 @@ func Open(cfg Config) (*Replica, error) {
 	if cfg.CompactBytes == 0 {
 		cfg.CompactBytes = compactBytes
 	}
-	if err := owned.MkdirAll(cfg.Dir, dirMode); err != nil {
+	if err := fileowner.MkdirAll(cfg.Dir, dirMode); err != nil {
 		return nil, err
 	}
 	id, err := readIdentity(cfg)

@@ -18,8 +18,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"testudo/internal/cluster/election/replica/logstore"
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 const (
@@ -147,7 +147,7 @@ func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, mem
 	if err := s.cfg.beforeWrite(OpSnapshot); err != nil {
 		return nil, err
 	}
-	f, err := owned.CreateTemp(s.dir, snapshotPattern) // mode 0600
+	f, err := fileowner.CreateTemp(s.dir, snapshotPattern) // mode 0600
 	if err != nil {
 		return nil, err
 	}

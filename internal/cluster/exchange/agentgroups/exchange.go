@@ -7,8 +7,8 @@ import (
 
 	"testudo/internal/cluster/exchange/chunks"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/installation/groupbatch"
+	"testudo/internal/platform/setdiff"
 )
 
 // Cluster commands for sending changed group assignments, and for sending all of them
@@ -104,7 +104,7 @@ type Sink interface {
 type Summer interface {
 	// CheckMemberships makes the sums valid after another program has changed the database.
 	CheckMemberships(ctx context.Context) error
-	MembershipSums() *bucketsum.Table
+	MembershipSums() *setdiff.Table
 	MarkGroupsSent(ctx context.Context) (marked bool, err error)
 }
 
@@ -113,15 +113,15 @@ type Summer interface {
 type StreamSource interface {
 	Summer
 	MembershipsChanged() <-chan struct{}
-	MembershipChanges(since uint64) (b membership.Batch, number uint64, complete bool)
-	MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch
+	MembershipChanges(since uint64) (b groupbatch.Batch, number uint64, complete bool)
+	MembershipsIn(buckets *groupbatch.Buckets, after agent.ID) groupbatch.Batch
 }
 
 // StreamSink is a Sink that takes batches, and keeps the memberships that arrive before their
 // agent or group. agentdb.Store implements it, and describes the methods.
 type StreamSink interface {
 	Summer
-	StoreMemberships(ctx context.Context, b membership.Batch, differed func(id agent.ID, was, is string)) (total uint64, err error)
+	StoreMemberships(ctx context.Context, b groupbatch.Batch, differed func(id agent.ID, was, is string)) (total uint64, err error)
 	GroupAdded() <-chan struct{}
 	IsWaitingDue() bool
 	StoreWaiting(ctx context.Context) error

@@ -13,7 +13,7 @@ import (
 
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/pairtest"
 )
@@ -24,12 +24,12 @@ type countingSource struct {
 	batches, pieces, hashes atomic.Int64
 }
 
-func (s *countingSource) MembershipChanges(since uint64) (membership.Batch, uint64, bool) {
+func (s *countingSource) MembershipChanges(since uint64) (groupbatch.Batch, uint64, bool) {
 	s.batches.Add(1)
 	return s.Store.MembershipChanges(since)
 }
 
-func (s *countingSource) MembershipsIn(buckets *membership.Buckets, after agent.ID) membership.Batch {
+func (s *countingSource) MembershipsIn(buckets *groupbatch.Buckets, after agent.ID) groupbatch.Batch {
 	s.pieces.Add(1)
 	return s.Store.MembershipsIn(buckets, after)
 }
@@ -46,7 +46,7 @@ type countingSink struct {
 	allowed        atomic.Int64 // 0 for no limit, 1 for none
 }
 
-func (s *countingSink) StoreMemberships(ctx context.Context, b membership.Batch, differed func(agent.ID, string, string)) (uint64, error) {
+func (s *countingSink) StoreMemberships(ctx context.Context, b groupbatch.Batch, differed func(agent.ID, string, string)) (uint64, error) {
 	if n := s.allowed.Load(); n == 1 {
 		return 0, errDisk
 	} else if n > 1 {
@@ -179,7 +179,7 @@ func TestStream_NewWorker(t *testing.T) {
 		t.Skip("thousands of rows: not with -short")
 	}
 	inBubble(t, func(t *testing.T) {
-		const agents = membership.MaxEntries + 2048
+		const agents = groupbatch.MaxEntries + 2048
 		master, sink := newDatabase(t, 0, true), &countingSink{Store: newDatabase(t, 0, false)}
 		check.Must(t, master.InsertGroup(t.Context(), "late"))
 		addAgents(t, master, 1, agents-1, "default")
@@ -188,13 +188,13 @@ func TestStream_NewWorker(t *testing.T) {
 		m, _ := runMaster(t, master, early)
 		w, end, _ := connect(t, "w1", m, sink)
 		pairtest.Quiet(5 * time.Second)
-		if s, _ := m.Status("w1"); w.Ready() || !s.Problem.Exists() || sink.entries.Load() != membership.MaxEntries {
+		if s, _ := m.Status("w1"); w.Ready() || !s.Problem.Exists() || sink.entries.Load() != groupbatch.MaxEntries {
 			t.Errorf("after one piece: ready %t, %d entries, %+v", w.Ready(), sink.entries.Load(), s)
 		}
 		sink.allowed.Store(0)
 		pairtest.Quiet(5 * time.Second)
 		// Half of the buckets lack an agent, and have five each.
-		if s, _ := m.Status("w1"); !w.Ready() || s.Problem.Exists() || sink.entries.Load() != membership.MaxEntries+5*2048 {
+		if s, _ := m.Status("w1"); !w.Ready() || s.Problem.Exists() || sink.entries.Load() != groupbatch.MaxEntries+5*2048 {
 			t.Errorf("in the end: ready %t, %d entries, %+v", w.Ready(), sink.entries.Load(), s)
 		}
 		addAgents(t, sink.Store, 1, agents)

@@ -13,10 +13,10 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/setdiff"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -224,12 +224,12 @@ func (c *workerLink) repair(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	theirs, err := bucketsum.Decode(reply)
+	theirs, err := setdiff.Decode(reply)
 	if err != nil {
 		return err
 	}
-	buckets := membership.BucketsOf(c.m.stream.MembershipSums().Differing(theirs))
-	for after := agent.Manager; after != membership.LastID; done.Chunks++ {
+	buckets := groupbatch.BucketsOf(c.m.stream.MembershipSums().Differing(theirs))
+	for after := agent.Manager; after != groupbatch.LastID; done.Chunks++ {
 		piece := c.m.stream.MembershipsIn(&buckets, after)
 		if _, err := c.deliver(ctx, piece.Encode()); err != nil {
 			return err

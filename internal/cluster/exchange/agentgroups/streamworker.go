@@ -9,7 +9,7 @@ import (
 
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/agent"
-	"testudo/internal/installation/membership"
+	"testudo/internal/installation/groupbatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -33,7 +33,7 @@ func (c *masterLink) handleSums(context.Context, *session.Session, []byte) (sess
 
 // handleBatch stores a batch, and then answers with the total of the worker's sums.
 func (c *masterLink) handleBatch(_ context.Context, s *session.Session, payload []byte, respond func(session.Reply, error)) {
-	b, err := membership.Decode(payload)
+	b, err := groupbatch.Decode(payload)
 	if err == nil && !c.storing.TryLock() {
 		err = errBusy
 	}
@@ -48,7 +48,7 @@ func (c *masterLink) handleBatch(_ context.Context, s *session.Session, payload 
 	})
 }
 
-func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total uint64, err error) {
+func (c *masterLink) storeBatch(ctx context.Context, b groupbatch.Batch) (total uint64, err error) {
 	w := c.w
 	ctx, cancel := context.WithTimeout(ctx, w.cfg.Timeout)
 	defer cancel()
@@ -57,7 +57,7 @@ func (c *masterLink) storeBatch(ctx context.Context, b membership.Batch) (total 
 			return 0, err
 		}
 	}
-	log, isLast := c.s.Log().With(logging.Task(taskRecv)), b.Scope == nil || b.Scope.Last == membership.LastID
+	log, isLast := c.s.Log().With(logging.Task(taskRecv)), b.Scope == nil || b.Scope.Last == groupbatch.LastID
 	if b.Scope != nil {
 		log = c.s.Log().With(logging.Task(taskRecvFull))
 	}

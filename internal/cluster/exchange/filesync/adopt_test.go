@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/exchange/filesync"
-	"testudo/internal/installation/removal"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/clustertest"
@@ -53,7 +53,7 @@ func removeOnPurpose(t *testing.T, n *clustertest.Node, paths ...string) {
 	}
 	defer home.Close()
 	for _, path := range paths {
-		removal.Announce(home, path)
+		deletemark.Announce(home, path)
 		n.Remove(path)
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 	"testudo/internal/cluster/exchange/filestate"
 	"testudo/internal/cluster/exchange/filesync"
-	"testudo/internal/installation/removal"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/clustertest"
 )
@@ -139,7 +139,7 @@ func TestGate_LossOfOneDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer home.Close()
-		removal.Announce(home, someList)
+		deletemark.Announce(home, someList)
 		master.Remove(someList)
 		master.Remove(ruleA)
 		master.Write(ruleB, "new")
@@ -152,7 +152,7 @@ func TestGate_LossOfOneDirectory(t *testing.T) {
 		master.Write(keys, "one")
 		c.StartMaster()
 		settles(t, c.StartWorker("2"), files)
-		if notes := removal.Notes(home); len(notes) > 0 {
+		if notes := deletemark.Notes(home); len(notes) > 0 {
 			t.Errorf("notes are left: %v", notes)
 		}
 		master.Store.AcceptShrink()

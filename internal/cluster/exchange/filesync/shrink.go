@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/files/manifest"
+	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
-	"testudo/internal/installation/removal"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/logging"
 )
@@ -65,7 +65,7 @@ func (g *shrinkGuard) exists(name string) bool {
 // forgetRemoved drops files from the last accepted manifest if a command or the API
 // deleted them on purpose, so that their absence doesn't look like an accident.
 func (g *shrinkGuard) forgetRemoved(now *manifest.Manifest) {
-	notes := removal.Notes(g.home)
+	notes := deletemark.Notes(g.home)
 	if len(notes) == 0 {
 		return
 	}

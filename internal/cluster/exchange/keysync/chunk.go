@@ -6,7 +6,7 @@ import (
 	"iter"
 
 	"testudo/internal/installation/home"
-	"testudo/internal/platform/bucketsum"
+	"testudo/internal/platform/setdiff"
 )
 
 // A chunk ends after a line whose hash says so, so an added or deleted line changes only its own
@@ -31,7 +31,7 @@ type chunk struct {
 	size int
 }
 
-func chunkOf(data []byte) chunk { return chunk{bucketsum.Hash(data), len(data)} }
+func chunkOf(data []byte) chunk { return chunk{setdiff.Hash(data), len(data)} }
 
 // split cuts the content of client.keys into chunks.
 func (s ChunkSize) split(data []byte) iter.Seq[[]byte] {
@@ -39,7 +39,7 @@ func (s ChunkSize) split(data []byte) iter.Seq[[]byte] {
 		for len(data) > 0 {
 			size := 0
 			for line := range bytes.Lines(data[:min(len(data), maxChunk)]) {
-				if size += len(line); size >= s.bytes() && bucketsum.Hash(line)%s.lines() == 0 {
+				if size += len(line); size >= s.bytes() && setdiff.Hash(line)%s.lines() == 0 {
 					break
 				}
 			}

@@ -17,7 +17,7 @@ import (
 
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/ledger"
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // Digest names a file by its content.
@@ -76,7 +76,7 @@ func Open(dir string, opts Options) (*Store, error) {
 	if opts.MaxSize == 0 {
 		opts.MaxSize = DefaultMaxSize
 	}
-	if err := owned.MkdirAll(dir, 0o750); err != nil {
+	if err := fileowner.MkdirAll(dir, 0o750); err != nil {
 		return nil, err
 	}
 	entries, err := os.ReadDir(dir)
@@ -149,7 +149,7 @@ func (s *Store) put(digest Digest, r io.Reader) error {
 	if err := s.fault(OpWrite); err != nil {
 		return err
 	}
-	temporary, err := owned.CreateTemp(s.dir, "*"+unsyncedSuffix)
+	temporary, err := fileowner.CreateTemp(s.dir, "*"+unsyncedSuffix)
 	if err != nil {
 		return err
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/openfile"
-	"testudo/internal/platform/owned"
 )
 
 // pageSize is fixed, so that checkPages doesn't depend on a field that may be damaged.
@@ -26,7 +26,7 @@ var bucketName = []byte("log")
 // the pages, and then the pointer to them. Skipping either could lose older entries.
 func boltOptions(noSync bool) *bbolt.Options {
 	return &bbolt.Options{
-		OpenFile:     owned.OpenFile,
+		OpenFile:     fileowner.OpenFile,
 		PageSize:     pageSize,
 		FreelistType: bbolt.FreelistMapType,
 		NoStatistics: true,
@@ -39,7 +39,7 @@ func boltOptions(noSync bool) *bbolt.Options {
 // createLog creates an empty log atomically: after a crash, the file at path is either
 // complete or absent.
 func createLog(path string, noSync bool) error {
-	if err := owned.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+	if err := fileowner.MkdirAll(filepath.Dir(path), 0o750); err != nil {
 		return err
 	}
 	return createFile(path, noSync, func(temporary string) error {

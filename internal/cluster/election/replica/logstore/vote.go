@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"testudo/internal/platform/owned"
+	"testudo/internal/platform/fileowner"
 )
 
 // The vote file has two slots of slotSize bytes. A slot holds a JSON object of type
@@ -60,7 +60,7 @@ func createVote(path string, noSync bool) error {
 		return err
 	}
 	return createFile(path, noSync, func(temporary string) error {
-		return owned.WriteFile(temporary, bytes.Repeat(slot, 2), 0o600)
+		return fileowner.WriteFile(temporary, bytes.Repeat(slot, 2), 0o600)
 	})
 }
 

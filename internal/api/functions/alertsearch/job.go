@@ -1,0 +1,244 @@
+package alertsearch
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertbucket"
+)
+
+// job is a search on this node.
+type job struct {
+	store  *Store
+	user   string
+	tally  *tally
+	scan   *scan
+	bucket *bucketScan  // has scan, if the job searches the bucket; otherwise nil
+	size   func() int64 // of the scan; computed when somebody needs the progress
+	cancel context.CancelFunc
+	done   chan struct{} // closed when the search has ended
+
+	held    func() *alertbucket.Held // nil with bucket
+	deleted problems                 // see reply.Deleted
+
+	captions map[groupKey]Caption // may be read once done is closed
+
+	mu      sync.Mutex
+	started time.Time // moved ahead by each pause
+	paused  time.Time // zero while the job works
+	took    time.Duration
+	waiters int
+	lease   time.Time     // without waiters, the job pauses at this time
+	resumed chan struct{} // closed to end a pause
+	past    *history
+	oldest  time.Time
+	pruned  bool
+	rows    map[Position]*Row // the described rows
+}
+
+// leaseTime is how long a job goes on after a request, in expectation of the next one.
+const leaseTime = 2 * time.Second
+
+func (s *Store) newJob(user string, r *request, f *filter) *job {
+	j := &job{store: s, user: user, tally: newTally(r), done: make(chan struct{}), started: time.Now(), rows: map[Position]*Row{}}
+	if !r.readsAll() {
+		f.level = r.Level
+	}
+	visit := func(sc *scanner) error {
+		floor, err := j.tally.add(sc)
+		if !r.readsAll() && floor > j.scan.floor.Load() {
+			j.scan.floor.Store(floor) // if a lower floor wins a race, that only costs time
+		}
+		return err
+	}
+	if r.Bucket != nil {
+		j.bucket = s.newBucketScan(r, f, visit)
+		j.scan = j.bucket.scan
+	} else {
+		j.scan = s.newScan(f, visit)
+		j.held = s.heldOf(j.scan.listing, r.Archives, &j.scan.problems)
+	}
+	// The scan has chosen its files for the whole period, because a new file may hold a late alert.
+	if c := j.tally.cursor; c != nil && (f.until.IsZero() || c.Time.Before(f.until)) {
+		f.until = c.Time.Add(time.Millisecond)
+	}
+	j.scan.wait = j.waitWhilePaused
+	if s.onJob != nil {
+		s.onJob(j)
+	}
+	return j
+}
+
+func (j *job) run(ctx context.Context) {
+	defer close(j.done)
+	groupStates := j.store.groupStatesFor(ctx, j.tally.request)
+	j.mu.Lock()
+	j.scan.filter.groupStates = groupStates
+	j.mu.Unlock()
+	if j.bucket != nil {
+		j.bucket.run(ctx)
+	} else {
+		j.searchFiles(ctx)
+	}
+	var first reply
+	rows := j.tally.fill(&first, &wanted{}, j.past)
+	j.describe(ctx, rows, true) // takes too long for a request if a file has no index
+	j.captions = j.compareMembers(ctx, first.Groups.List)
+	j.mu.Lock()
+	j.took = time.Since(j.started)
+	j.mu.Unlock()
+}
+
+func (j *job) searchFiles(ctx context.Context) {
+	r := j.tally.request
+	j.checkFiles()
+	if r.Rows > 0 || r.readsAll() {
+		j.scan.run(ctx)
+		j.findOlderFormers(ctx)
+	}
+	if r.Groups > 0 {
+		past := j.store.history(ctx, r)
+		j.mu.Lock()
+		j.past = past
+		j.mu.Unlock()
+	}
+}
+
+// measure returns the value that scan.done has in the end.
+func (j *job) measure(ctx context.Context) int64 {
+	if j.bucket != nil {
+		return wholeProgress
+	}
+	size, _ := j.scan.size(ctx)
+	return size
+}
+
+func (j *job) waitWhilePaused(ctx context.Context) {
+	j.mu.Lock()
+	if j.resumed == nil && j.isLeft() {
+		j.paused = time.Now()
+		j.resumed = make(chan struct{})
+	}
+	resumed := j.resumed
+	j.mu.Unlock()
+	if resumed != nil {
+		select {
+		case <-resumed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// isLeft reports whether the job has no waiters and its lease has expired. The caller holds j.mu.
+func (j *job) isLeft() bool { return j.waiters == 0 && !time.Now().Before(j.lease) }
+
+func (j *job) join() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.waiters++
+	if j.resumed != nil {
+		close(j.resumed)
+		j.started = j.started.Add(time.Since(j.paused))
+		j.resumed = nil
+	}
+}
+
+// leave ends a request. If its caller has given up, the job pauses at once.
+func (j *job) leave(ctx context.Context) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.waiters--
+	j.lease = time.Now()
+	if ctx.Err() == nil {
+		j.lease = j.lease.Add(leaseTime)
+	}
+}
+
+func (j *job) isDone() bool {
+	select {
+	case <-j.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// reply returns what the job has found so far.
+func (j *job) reply(ctx context.Context, w wanted) *reply {
+	r := &reply{Done: j.isDone(), Progress: 1}
+	j.mu.Lock()
+	past := j.past
+	r.Took = j.took
+	r.Oldest = j.oldest
+	r.Pruned = j.pruned
+	if !r.Done {
+		r.Took = time.Since(j.started)
+	}
+	j.mu.Unlock()
+	if !r.Done {
+		r.Progress = min(float64(j.scan.done.Load())/float64(max(j.size(), 1)), 0.99)
+	}
+	if visible := j.scan.filter.visible; visible != nil {
+		w.Groups = slices.DeleteFunc(slices.Clone(w.Groups), func(key groupKey) bool { return !visible(key.Agent) })
+	}
+	lost := j.describe(ctx, j.tally.fill(r, &w, past), false)
+	r.Rows = slices.DeleteFunc(r.Rows, func(row Row) bool { return lost[row.Position] })
+	j.addCaptions(r)
+	for i := range r.Groups.List {
+		r.Groups.List[i].Latest.JSON = ""
+	}
+	j.mu.Lock()
+	r.HasStates = j.scan.filter.groupStates != nil
+	j.mu.Unlock()
+	r.Problems = j.scan.all()
+	r.Deleted = j.deleted.all()
+	if j.bucket != nil && r.Done {
+		r.Bucket = j.bucket.result()
+		r.Oldest = j.bucket.oldest
+	}
+	j.leaveOutUnread(r)
+	r.HasFormers = j.scan.filter.hasFormers.Load()
+	return r
+}
+
+// describe completes rows from their lines, and returns the positions that it couldn't read.
+// Unless isPatient is set, it leaves out compressed files without an index.
+func (j *job) describe(ctx context.Context, rows []*Row, isPatient bool) (lost map[Position]bool) {
+	known, unread := map[Position]*Row{}, map[Position]*Row{}
+	j.mu.Lock()
+	for _, row := range rows {
+		if old := j.rows[row.Position]; old != nil {
+			known[row.Position] = old
+		} else {
+			unread[row.Position] = row
+		}
+	}
+	j.mu.Unlock()
+	read := j.readRows(ctx, slices.Collect(maps.Values(unread)), isPatient)
+	maps.Copy(known, read)
+	j.mu.Lock()
+	if len(j.rows) > 4*len(rows) { // the newest alerts have changed often
+		clear(j.rows)
+	}
+	maps.Copy(j.rows, known)
+	j.mu.Unlock()
+	lost = map[Position]bool{}
+	for _, row := range rows {
+		if described := known[row.Position]; described != nil {
+			*row = *described
+		} else {
+			lost[row.Position] = true
+		}
+	}
+	return lost
+}
+
+func (j *job) readRows(ctx context.Context, hits []*Row, isPatient bool) map[Position]*Row {
+	if j.bucket != nil {
+		return j.readBucketRows(ctx, hits, isPatient)
+	}
+	return j.store.readRows(ctx, &j.scan.problems, j.scan.filter.clearance, hits, j.tally.JSON, isPatient)
+}

@@ -1,0 +1,41 @@
+package alertsearch
+
+import (
+	"context"
+
+	"testudo/internal/platform/buildinfo"
+)
+
+// errOutdated replaces an answer that lacks the flag Withholds, and so may hold data that the user
+// mustn't read. A master of Testudo 0.4 still admits workers that send such answers.
+const errOutdated = sentence("It runs " + buildinfo.Outdated + ". Upgrade it to " + buildinfo.PreviousRelease + " first.")
+
+// findOn sends a request to one node.
+func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (reply, error) {
+	found, err := ask[reply](ctx, c, who, n, findFunction, "request", &r)
+	if err != nil {
+		return reply{}, err
+	}
+	if !found.Withholds {
+		return reply{}, errOutdated
+	}
+	return r.checkStates(found)
+}
+
+// followOn asks one node for its new alerts.
+func (c *Cluster) followOn(ctx context.Context, who User, n Node, r followRequest) (followReply, error) {
+	found, err := ask[followReply](ctx, c, who, n, followFunction, "request", r)
+	if err == nil && !found.Withholds {
+		return followReply{}, errOutdated
+	}
+	return found, err
+}
+
+// alertOn asks one node for an alert. The result is nil if the node doesn't have it.
+func (c *Cluster) alertOn(ctx context.Context, who User, n Node, at Position) (*Alert, error) {
+	a, err := ask[*Alert](ctx, c, who, n, alertFunction, "position", at)
+	if a != nil && !a.Withholds {
+		return nil, errOutdated
+	}
+	return a, err
+}
