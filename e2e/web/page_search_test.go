@@ -32,7 +32,7 @@ func (n *slowNode) Call(_ context.Context, r *dapi.Request) dapi.Answer {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		n.requests[q.Now]++
-		data = map[string]any{"done": n.requests[q.Now] >= 3, "progress": float64(n.requests[q.Now]) / 4, "took": time.Minute}
+		data = map[string]any{"withholds": true, "done": n.requests[q.Now] >= 3, "progress": float64(n.requests[q.Now]) / 4, "took": time.Minute}
 	}
 	answer, err := result.NewPlain(map[string]any{"data": data})
 	check.Must(n.t, err)
