@@ -48,11 +48,15 @@ func (c *sourcesListCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+	return e.EndWithGaps(e.Show(c.JSON, list, c.describe(e, list)), gapsOf(list))
+}
+
+func gapsOf(list source.List) []fanout.Gap {
 	gaps := make([]fanout.Gap, len(list.Gaps))
 	for i, gap := range list.Gaps {
 		gaps[i] = fanout.Gap{Node: gap.Node, Detail: gap.Reason}
 	}
-	return e.EndWithGaps(e.Show(c.JSON, list, c.describe(e, list)), gaps)
+	return gaps
 }
 
 func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {
@@ -128,10 +132,11 @@ func (c *sourcesAcceptCmd) Validate() error {
 func (c *sourcesAcceptCmd) Run(e *command.Env) error {
 	acceptance := sourcewatch.Acceptance{Source: c.Source, Undo: c.Undo}
 	list, err := askSources(e, &c.ClusterFlags, sourcewatch.Request{Acceptance: acceptance})
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case c.JSON:
+	}
+	e.WarnOfGaps("a node's lines aren't counted, and its new sources aren't changed", gapsOf(list))
+	if c.JSON {
 		return command.WriteJSON(e.Out, map[string][]source.Item{"sources": list.Sources})
 	}
 	return e.Print(sourceTable(list.Sources, e.Width()))

@@ -82,7 +82,7 @@ func (m *Master) acceptSource(ctx context.Context, c *dapi.Call, a Acceptance) (
 		return nil, err
 	}
 	out := &result.Affected{AllMsg: "The sources were changed", NoneMsg: "No source was changed"}
-	items, err := m.accept(ctx, a, v)
+	items, err := m.accept(ctx, m.snapshot(ctx), a, v)
 	switch {
 	case errcode.Has(err, errcode.UnknownSource):
 		out.Fail(errcode.From(err), result.TextID(a.Source))

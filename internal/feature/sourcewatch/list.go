@@ -153,3 +153,13 @@ func enumerate(names []string) string {
 	}
 	return strings.Join(names, ", ")
 }
+
+// missingNodes returns the nodes that have given no table.
+func (c *snapshot) missingNodes() (gaps []source.Gap) {
+	for _, name := range sorted.Keys(c.nodes) {
+		if gap := c.nodes[name].gap; gap != nil {
+			gaps = append(gaps, source.Gap{Node: name, Reason: gap.Detail})
+		}
+	}
+	return gaps
+}

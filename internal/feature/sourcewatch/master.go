@@ -188,8 +188,9 @@ func (m *Master) Handle(ctx context.Context, r Request) (source.List, error) {
 	if r.Source == "" {
 		return m.list(ctx, r.Query, localUser), nil
 	}
-	items, err := m.accept(ctx, r.Acceptance, localUser)
-	return source.List{Sources: items}, err
+	c := m.snapshot(ctx)
+	items, err := m.accept(ctx, c, r.Acceptance, localUser)
+	return source.List{Sources: items, Gaps: c.missingNodes()}, err
 }
 
 func (m *Master) list(ctx context.Context, q Query, v viewer) source.List {
@@ -208,8 +209,7 @@ func (m *Master) list(ctx context.Context, q Query, v viewer) source.List {
 }
 
 // accept changes the sources that a names, and returns them. It fails with errcode.UnknownSource.
-func (m *Master) accept(ctx context.Context, a Acceptance, v viewer) ([]source.Item, error) {
-	c := m.snapshot(ctx)
+func (m *Master) accept(ctx context.Context, c *snapshot, a Acceptance, v viewer) ([]source.Item, error) {
 	m.lock(ctx, c)
 	defer m.unlock()
 	changed := map[string]*record{}
