@@ -16,6 +16,9 @@ func Collect(all iter.Seq[Record]) Records {
 	records := Records{}
 	for r := range all {
 		records[r.Key] = r.Value
+		if r.Value == nil { // nil would stand for a deletion
+			records[r.Key] = []byte{}
+		}
 	}
 	return records
 }

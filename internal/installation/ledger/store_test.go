@@ -185,6 +185,15 @@ func TestStore_RepeatsAFailedWrite(t *testing.T) {
 	})
 }
 
+func TestRestore_KeepsRecordsWithoutAValue(t *testing.T) {
+	d := &ledger.Declaration{OnRestore: ledger.GoBack, Revoke: func(_ string, value []byte) []byte { return value }}
+	backup := ledger.Collect(slices.Values([]ledger.Record{{Key: "a"}}))
+	outcome := ledger.Declarations{d}.Restore(map[*ledger.Declaration]ledger.Restore{d: {Backup: backup}}, time.Time{})
+	if changes := backup.ChangesTo(outcome.Tables[d]); len(changes) > 0 {
+		t.Errorf("the restore makes the changes %v", changes)
+	}
+}
+
 func TestGaps_AreBounded(t *testing.T) {
 	var gaps ledger.Gaps
 	var last ledger.Gap
