@@ -6,7 +6,6 @@ import (
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
-	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/useradmin"
 	"testudo/internal/platform/terminal"
@@ -76,7 +75,7 @@ func (f randomFlag) newPassword(e *command.Env, loginFile string) (text string, 
 		text = secret.Reveal()
 		err = readErr
 	}
-	if err == nil && securityapi.CheckPassword(text) != nil {
+	if err == nil && password.CheckNew(text) != nil {
 		err = errors.New("a password needs 15 to 1,000 characters, or at least 8 with a lower-case letter, " +
 			"an upper-case letter, a digit and a symbol; nothing was changed")
 	}

@@ -1,4 +1,4 @@
-// Package password hashes and verifies the passwords of API users (docs/reference/access.md).
+// Package password checks, hashes and verifies the passwords of API users (docs/reference/access.md).
 // It writes argon2id, and also understands the PBKDF2 and scrypt hashes of Wazuh.
 package password
 

@@ -104,7 +104,7 @@ func TestUsers(t *testing.T) {
 		step{"create_user", "{'username':'bobby','password':'Ab1-'}", "Bad Request 5009"},
 		step{"create_user", "{'username':'bobby','password':'NoSymbol1'}", "Bad Request 5007"},
 		step{"create_user", "{'username':'bobby','password':'fourteen chars'}", "Bad Request 5007"},
-		step{"create_user", "{'username':'bobby','password':'" + strings.Repeat("a", maxPassword+1) + "'}", "Bad Request 5009"},
+		step{"create_user", "{'username':'bobby','password':'" + strings.Repeat("a", password.MaxLength+1) + "'}", "Bad Request 5009"},
 		step{"create_user", "{'username':'sso:bobby','password':'fifteen letters'}", "Bad Request 2130"},
 		step{"create_user", "{'username':'" + strings.Repeat("x", 65) + "','password':'Secret-1x'}", "bad arguments"},
 		step{"edit_run_as", "{'user_id':'100','allow_run_as':true}", fmt.Sprintf(alice, true)},

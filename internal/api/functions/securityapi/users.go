@@ -5,9 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/api/access/userdb"
@@ -16,30 +13,9 @@ import (
 	"testudo/internal/installation/errcode"
 )
 
-// maxPassword is the length of the longest password, in characters.
-const maxPassword = 1000
-
-// CheckPassword returns errcode.PasswordLength or errcode.WeakPassword if the API doesn't
-// accept text as a new password.
-func CheckPassword(text string) error {
-	length := utf8.RuneCountInString(text)
-	if length < password.MinLength || length > maxPassword {
-		return errcode.New(errcode.PasswordLength, nil)
-	}
-	has := func(first, last rune) bool {
-		return strings.ContainsFunc(text, func(r rune) bool { return r >= first && r <= last })
-	}
-	isSymbol := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
-	isMixed := has('a', 'z') && has('A', 'Z') && has('0', '9') && strings.ContainsFunc(text, isSymbol)
-	if length < password.MinPassphrase && !isMixed || strings.Contains(text, "\n") {
-		return errcode.New(errcode.WeakPassword, nil)
-	}
-	return nil
-}
-
 // hashNew checks a new password and returns its hash.
 func (a *API) hashNew(ctx context.Context, text string) (string, error) {
-	if err := CheckPassword(text); err != nil {
+	if err := password.CheckNew(text); err != nil {
 		return "", err
 	}
 	hash, err := a.hasher.Hash(ctx, text)
