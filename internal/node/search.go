@@ -138,8 +138,10 @@ func (s *roleRunner) workerSearch(_ context.Context, r *role) (rolePart, error) 
 
 // alertNodes returns the nodes that a search for alerts must cover.
 func alertNodes(c *fanout.Cluster) []alertsearch.Node {
-	nodes := []alertsearch.Node{{Name: c.Self, Connected: true, Testudo: true}}
-	for _, name := range c.Names()[1:] {
+	names := c.Names()
+	nodes := make([]alertsearch.Node, 0, len(names))
+	nodes = append(nodes, alertsearch.Node{Name: c.Self, Connected: true, Testudo: true})
+	for _, name := range names[1:] {
 		s := c.Session(name)
 		nodes = append(nodes, alertsearch.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
 	}

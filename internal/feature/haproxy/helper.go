@@ -137,7 +137,7 @@ func (h *Helper) Run(ctx context.Context) error {
 			wait = settleTime
 		}
 		if !lifecycle.Sleep(ctx, wait) {
-			return nil //nolint:nilerr // the role has ended
+			return nil // the role has ended
 		}
 	}
 }

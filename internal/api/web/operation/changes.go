@@ -11,10 +11,9 @@ import (
 // This file says which requests are changes, and gives their records a title.
 
 var (
-	routine   = audit.Routine.Titled
-	access    = audit.Access.Titled
-	sensitive = audit.Sensitive.Titled
-	noChange  = audit.Change{}
+	routine  = audit.Routine.Titled
+	access   = audit.Access.Titled
+	noChange = audit.Change{}
 )
 
 // changes has a row for each operation that isn't a GET or a login, by its ID.
