@@ -24,6 +24,8 @@ var Table = &ledger.Declaration{
 	IfUnreadable: ledger.SetAside,
 	Check:        checkEntry,
 	IsLarge:      true,
+
+	WhileUnreadable: "Searches may not mention alerts that were lost before now.",
 }
 
 // A node has two entries in the table, so that a new alert rewrites only the small one. The

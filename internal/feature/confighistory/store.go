@@ -35,6 +35,8 @@ var Table = &ledger.Declaration{
 	Check:        checkRecord,
 	IsLarge:      true,
 	Unreadable:   condUnrecorded,
+
+	WhileUnreadable: "Changes are distributed, but can't be rolled back.",
 }
 
 // ContentTable makes the ledger keep the contents that the index names. A fixed master has them in

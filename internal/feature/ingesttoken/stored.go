@@ -23,6 +23,8 @@ var Tokens = &ledger.Declaration{
 	Format:       fileFormat{},
 	Unreadable:   tableUnusable,
 	Unsaved:      tableUnusable,
+
+	WhileUnreadable: "The HTTP input asks all senders to try again later.",
 }
 
 const tableName = "senders"

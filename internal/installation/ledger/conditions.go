@@ -67,7 +67,8 @@ func (a *alarm) setUnreadable(cause error) {
 	}
 	problem := "Can't read " + a.table.Holds
 	remedy := a.table.Remedy(cause)
-	a.health.Raise(condition, fmt.Sprintf("%s: %s.", problem, logging.Printable(cause.Error())), remedy+" The node tries again every 10 s.")
+	detail := fmt.Sprintf("%s: %s. %s", problem, logging.Printable(cause.Error()), a.table.WhileUnreadable)
+	a.health.Raise(condition, strings.TrimSpace(detail), remedy+" The node tries again every 10 s.")
 	a.unreadable.Fail(a.log, slog.LevelWarn, problem+". "+remedy, slog.Any("error", cause))
 }
 

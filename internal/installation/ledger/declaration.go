@@ -37,6 +37,8 @@ type Declaration struct {
 	// takes the home's records for current only if it keeps that identity.
 	FollowsIdentity bool
 
+	// WhileUnreadable is a sentence for the condition: what users miss until the file is repaired.
+	WhileUnreadable string
 	// IsLarge makes the table keep its latest changes in a second file, so that most commits don't
 	// rewrite it. Don't set it for a table whose file operators copy.
 	IsLarge bool

@@ -41,6 +41,8 @@ var Table = &ledger.Declaration{
 	Check:        checkRecord,
 	IsLarge:      true,
 	Unreadable:   inboxUnreadable,
+
+	WhileUnreadable: "All alerts count as open, and nobody can close any.",
 }
 
 // Config configures a Store.
