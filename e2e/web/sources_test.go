@@ -14,6 +14,7 @@ import (
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/ops/apiclient"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/testkit/apitest"
 	"testudo/internal/testkit/check"
@@ -90,6 +91,14 @@ func TestSources_AcrossAFailover(t *testing.T) {
 
 	first.Stop()
 	await("gate1", "60 accepted [{"+first.Name+" it isn't connected}]")
+
+	remote := apiclient.Cluster{API: apiOf(t, worker, apitest.Admin, apitest.AdminPassword)}
+	undo := sourcewatch.Request{Acceptance: sourcewatch.Acceptance{Source: "gate1", Undo: true}}
+	changed, err := remote.Sources(t.Context(), undo)
+	check.Must(t, err)
+	if len(changed.Sources) != 1 || len(changed.Gaps) != 1 || changed.Gaps[0].Node != first.Name {
+		t.Errorf("a change through the API doesn't name the stopped node: %+v", changed)
+	}
 }
 
 // TestSources_SilenceAfterARestart starts a master whose stored record says that an agent's file is steady.

@@ -17,14 +17,22 @@ import (
 
 // Sources does the work of sourcewatch.Command with the user's permissions.
 func (c Cluster) Sources(ctx context.Context, r sourcewatch.Request) (source.List, error) {
-	if r.Source != "" {
-		args := ctl.Args{"source": r.Source, "undo": r.Undo}
-		items, err := ctl.Items[source.Item](c.Call(ctx, contract.ByID("acceptSource"), args))
-		return source.List{Sources: items}, err
+	if r.Source == "" {
+		return c.listSources(ctx, r.Query)
 	}
-	query := url.Values{"limit": {strconv.Itoa(cmp.Or(r.Limit, ctl.MaxPage))}}
-	if r.Search != "" {
-		query.Set("match", r.Search)
+	list, err := c.listSources(ctx, sourcewatch.Query{Limit: 1}) // only a list names the missing nodes
+	if err != nil {
+		return source.List{}, err
+	}
+	args := ctl.Args{"source": r.Source, "undo": r.Undo}
+	items, err := ctl.Items[source.Item](c.Call(ctx, contract.ByID("acceptSource"), args))
+	return source.List{Sources: items, Gaps: list.Gaps}, err
+}
+
+func (c Cluster) listSources(ctx context.Context, q sourcewatch.Query) (source.List, error) {
+	query := url.Values{"limit": {strconv.Itoa(cmp.Or(q.Limit, ctl.MaxPage))}}
+	if q.Search != "" {
+		query.Set("match", q.Search)
 	}
 	text, err := c.API.Do(ctx, http.MethodGet, "/sources?"+query.Encode(), "", nil)
 	if err != nil {
