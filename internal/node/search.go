@@ -114,10 +114,10 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 		}
 	}
 	search := alertsearch.Functions{
-		Store:  s.functions.alerts,
-		Nodes:  func() []alertsearch.Node { return alertNodes(m.cluster) },
-		Losses: m.coverage.Losses,
-		Saved:  m.coverage.Saved,
+		Store:    s.functions.alerts,
+		Nodes:    func() []alertsearch.Node { return alertNodes(m.cluster) },
+		Coverage: m.coverage.Coverage,
+		Saved:    m.coverage.Saved,
 	}
 	return rolePart{
 		exchanges: []member.Exchange{m.coverage},

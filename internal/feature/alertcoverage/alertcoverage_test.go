@@ -136,6 +136,27 @@ func (w *world) want(want ...string) {
 	}
 }
 
+func TestCoverage_SaysThatTheTableWasDamaged(t *testing.T) {
+	inWorld(t, func(w *world) {
+		home := w.newHome()
+		wantCaveat := func(c alertsearch.Coverage, text string, until time.Time) {
+			w.Helper()
+			if !strings.Contains(c.Caveat.Text, text) || !c.Caveat.Until.Equal(until) {
+				w.Errorf("the caveat is %+v, want %q until %v", c.Caveat, text, until)
+			}
+		}
+		if c := Stored(home.Name()).Caveat; c.Text != "" {
+			w.Errorf("a new home has the caveat %+v", c)
+		}
+
+		check.Must(w, os.WriteFile(filepath.Join(home.Name(), Table.Path()), []byte("cut off"), 0o600))
+		wantCaveat(Stored(home.Name()), "is unreadable", time.Time{})
+		w.open("m", home, nil)
+		wantCaveat(w.Coverage(w.Context()), "was damaged", time.Now())
+		wantCaveat(Stored(home.Name()), "was damaged", time.Now())
+	})
+}
+
 func TestMaster_ADamagedSpoolLeavesAGap(t *testing.T) {
 	inWorld(t, func(w *world) {
 		report := func(backlog time.Duration, damagedAt time.Time) {
@@ -375,7 +396,7 @@ func TestWorker_PromotedByHandKnowsNodesAndGaps(t *testing.T) {
 		stop()
 		for _, workers := range []string{"[absent heir]", "[]"} { // after a restart, the roster has them
 			w.open("heir", home, nil)
-			losses := w.Losses(w.Context())
+			losses := w.Coverage(w.Context()).Losses
 			if fmt.Sprint(w.Inherited()) != workers || len(losses) != 2 || losses[0].Node != "m" || !losses[1].From.Equal(time.Now()) {
 				w.Errorf("the workers are %q, and the losses %+v", w.Inherited(), losses)
 			}
@@ -391,7 +412,7 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 			_, _, stop := pairtest.Connect(w.T, "w", false, pairtest.Of(w.cfg.Cluster.Offer, w.Offer), pairtest.Of(worker.Offer))
 			defer stop()
 			synctest.Wait()
-			return w.Losses(w.Context())
+			return w.Coverage(w.Context()).Losses
 		}
 		w.roster = []member.Departure{{Name: "w"}, {Name: "late"}}
 		meet()

@@ -10,10 +10,8 @@ import (
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/transport/operator"
-	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
-	"testudo/internal/platform/wakeup"
 )
 
 // Command lists the periods whose alerts are gone, or accepts their loss.
@@ -54,21 +52,8 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 
 func (m *Master) listGaps(ctx context.Context, missing []fanout.Gap) Report {
 	gaps := m.awaitUnsaved(ctx).periods()
-	note := strings.TrimSpace(m.verdicts.caveat() + " " + m.tableCaveat(ctx))
+	note := strings.TrimSpace(m.verdicts.caveat() + " " + m.caveat(ctx).Text)
 	return Report{Gaps: gaps, Note: note, Missing: missing}
-}
-
-// tableCaveat says why the list of gaps may be incomplete, or returns "".
-func (m *Master) tableCaveat(ctx context.Context) string {
-	if !wakeup.IsClosed(m.store.Opened()) {
-		return "Gaps may be missing, because the master can't read its record of them; 'testudo status' says why."
-	}
-	for _, g := range m.store.Gaps(ctx) {
-		if g.Cause == ledger.Damage {
-			return "Gaps that were found " + g.Period() + " may be missing, because the master's record of them was damaged."
-		}
-	}
-	return ""
 }
 
 func (m *Master) accept(q Request) error {

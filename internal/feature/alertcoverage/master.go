@@ -140,16 +140,20 @@ func (m *Master) Flush(ctx context.Context) {
 	_ = m.save(ctx) // the next master has the last record
 }
 
-// Losses returns the periods whose alerts no node has, even if the bucket has them. It first asks
+// Coverage returns the periods whose alerts no node has, even if the bucket has them. It first asks
 // the nodes, but waits only briefly.
-func (m *Master) Losses(ctx context.Context) []alertsearch.Loss {
+func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 	select {
 	case m.searches <- struct{}{}:
 		m.round(ctx, briefWait)
 		<-m.searches
 	default: // the other rounds keep the records fresh
 	}
-	return m.current().periods()
+	return alertsearch.Coverage{Losses: m.current().periods(), Caveat: m.caveat(ctx)}
+}
+
+func (m *Master) caveat(ctx context.Context) alertsearch.Caveat {
+	return caveatOf(wakeup.IsClosed(m.store.Opened()), m.store.Gaps(ctx))
 }
 
 func (m *Master) current() records {

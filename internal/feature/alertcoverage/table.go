@@ -99,14 +99,33 @@ func (all records) periods() []alertsearch.Loss {
 	return periods
 }
 
-// Stored returns the losses that the stopped node in home knew as a master. It ignores a
-// damaged table, which the node reports when it starts.
-func Stored(home string) []alertsearch.Loss {
+// caveatOf says why the table may lack losses.
+func caveatOf(isReadable bool, gaps ledger.Gaps) alertsearch.Caveat {
+	if !isReadable {
+		return alertsearch.Caveat{
+			Text: "The master’s record of lost alerts is unreadable, so losses may go unreported; 'testudo status' says why.",
+		}
+	}
+	for _, g := range gaps {
+		if g.Cause == ledger.Damage {
+			text := "The master’s record of lost alerts was damaged, so losses " + g.Period() + " may go unreported."
+			return alertsearch.Caveat{Text: text, Until: g.Until}
+		}
+	}
+	return alertsearch.Caveat{}
+}
+
+// Stored returns the losses that the stopped node in home knew as a master.
+func Stored(home string) alertsearch.Coverage {
 	dir, err := confine.Open(home)
-	if err != nil {
-		return nil
+	if err != nil { // the search reports it
+		return alertsearch.Coverage{}
 	}
 	defer dir.Close()
-	stored, _ := Table.Read(ledger.ReaderOf(dir))
-	return decodeRecords(stored).periods()
+	read := ledger.ReaderOf(dir)
+	stored, err := Table.Read(read)
+	return alertsearch.Coverage{
+		Losses: decodeRecords(stored).periods(),
+		Caveat: caveatOf(err == nil, Table.ReadGaps(read)),
+	}
 }

@@ -140,6 +140,12 @@ func (t *Tables) Gaps() map[Table]Gaps {
 	return all
 }
 
+// ReadGaps returns the table's gaps from the files of a stopped master, as far as they are readable.
+func (d *Declaration) ReadGaps(read Reader) Gaps {
+	records, _ := GapsTable.Read(read) // 'testudo status' reports an unreadable file
+	return DecodeJSON[Gaps](records)[gapsPrefix+string(d.Name)]
+}
+
 // NotePromotion records that an operator has made this worker the fixed master. That costs the
 // tables of which workers have no copy.
 func (t *Tables) NotePromotion(ctx context.Context) error {

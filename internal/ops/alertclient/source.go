@@ -75,15 +75,15 @@ func (s *Source) fromFiles(ctx context.Context, r searchapi.Request, whyAlone st
 		s.store = homeStore(s.node.Where, s.cfg, s.bucket)
 	}
 	cluster := &s.cfg.Cluster
-	var losses []alertsearch.Loss
+	var coverage alertsearch.Coverage
 	if !cluster.Present || cluster.Disabled {
 		whyAlone = ""
-		losses = alertcoverage.Stored(s.node.Where)
+		coverage = alertcoverage.Stored(s.node.Where)
 		if err := s.bucket.Use(bucketout.SettingsOf(s.cfg)); err != nil {
 			return nil, err
 		}
 	}
-	search := searchapi.OfStore(s.store, cluster.NodeName, whyAlone, losses...)
+	search := searchapi.OfStore(s.store, cluster.NodeName, whyAlone, coverage)
 	return search.Run(ctx, searchapi.Operator(), r)
 }
 

@@ -123,9 +123,10 @@ type round struct {
 	bucket     *bucketRoster // nil if there is no bucket
 	fromBucket *bucketPart   // nil if the bucket isn't needed
 
-	losses   []Loss // losses of all periods
-	isFilled bool   // the indexer has answered
-	unfilled []Loss // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
+	losses   []Loss   // losses of all periods
+	caveats  []string // why the losses of the request's period may be incomplete
+	isFilled bool     // the indexer has answered
+	unfilled []Loss   // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
 
 	axesFrom, axesTo time.Time // what the charts cover
 }
@@ -169,6 +170,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
 	since, until := r.bounds()
 	r.Lost = lossesIn(known.Losses, r.Text, since, until)
+	r.caveats = known.Caveat.notes(since)
 	first, last := since, r.Now
 	if r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {

@@ -128,6 +128,9 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	feed.Gaps = append(feed.Gaps, gaps...)
 	feed.Notes = notes
 	beginsInPast := cursor == "" && !atEnd
+	if beginsInPast {
+		feed.Notes = append(feed.Notes, known.Caveat.notes(places.Start)...)
+	}
 	beginsWithGaps := cursor == "" && len(feed.Gaps) > 0
 	if known.Bucket != nil && (len(gaps) > 0 || beginsInPast || beginsWithGaps) {
 		feed.Notes = append(feed.Notes, "Following reads only the nodes’ files. A search also reads the bucket.")

@@ -42,8 +42,8 @@ type answer[T any] struct {
 
 // roster is the result of nodesFunction.
 type roster struct {
-	Nodes  []Node `json:"data"`
-	Losses []Loss `json:"losses,omitempty"`
+	Nodes []Node `json:"data"`
+	Coverage
 
 	Bucket *bucketRoster `json:"bucket,omitempty"`
 }
@@ -53,8 +53,8 @@ type Functions struct {
 	Store *Store
 	Nodes func() []Node // returns the master and all its known workers; nil on a worker
 
-	Losses func(context.Context) []Loss // may be nil
-	Saved  func(context.Context) *Saved // may be nil
+	Coverage func(context.Context) Coverage // may be nil
+	Saved    func(context.Context) *Saved   // may be nil
 }
 
 // Functions returns the functions to register with the distributed API.
@@ -112,8 +112,8 @@ func (f Functions) nodes(ctx context.Context, _ *dapi.Call, _ struct{}) (result.
 		return nil, errcode.New(errcode.Unspecified, "only the master knows the nodes")
 	}
 	r := roster{Nodes: f.Nodes(), Bucket: f.Store.cfg.Bucket.roster()}
-	if f.Losses != nil {
-		r.Losses = f.Losses(ctx)
+	if f.Coverage != nil {
+		r.Coverage = f.Coverage(ctx)
 	}
 	if f.Saved != nil && r.Bucket != nil {
 		r.Bucket.Saved = f.Saved(ctx)

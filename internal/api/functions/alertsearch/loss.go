@@ -29,6 +29,27 @@ type Loss struct {
 	Accepted bool      `json:"accepted"` // by an operator; searches then only mention the loss
 }
 
+// Coverage is the master's knowledge of lost alerts.
+type Coverage struct {
+	Losses []Loss `json:"losses,omitempty"`
+	Caveat Caveat `json:"caveat,omitzero"`
+}
+
+// Caveat says why a list of losses may be incomplete. It is zero if the list is complete.
+type Caveat struct {
+	Text  string    `json:"text"`
+	Until time.Time `json:"until,omitzero"` // if set, later losses are all listed
+}
+
+// notes returns the text for an answer that begins at since, unless the caveat ends before that.
+func (c Caveat) notes(since time.Time) []string {
+	isOver := !c.Until.IsZero() && c.Until.Before(since)
+	if c.Text == "" || isOver {
+		return nil
+	}
+	return []string{c.Text}
+}
+
 // Period returns words such as "from … to …", widened to whole minutes.
 func (l Loss) Period() string {
 	end := minute(l.Until.Add(time.Minute))
@@ -98,7 +119,7 @@ func (r *round) merge() (*Result, wanted) {
 	}
 	gaps, notes := describeLosses(losses, advice)
 	found.Gaps = append(found.Gaps, gaps...)
-	found.Notes = append(found.Notes, notes...)
+	found.Notes = slices.Concat(found.Notes, notes, r.caveats)
 	found.hasOpenLoss = len(gaps) > 0
 	return found, more
 }

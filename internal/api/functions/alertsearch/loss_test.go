@@ -3,6 +3,7 @@ package alertsearch
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -35,6 +36,28 @@ func TestSearch_Losses(t *testing.T) {
 	check.Must(t, err)
 	wantGaps(t, found)
 	wantNote(t, found, "The alerts of dead from")
+}
+
+func TestSearch_SaysThatLossesMayBeUnreported(t *testing.T) {
+	const text = "The record was damaged."
+	for _, c := range []struct {
+		until time.Time
+		since string
+		want  bool
+	}{
+		{until: hoursAgo(2), since: "3h", want: true},
+		{until: hoursAgo(2), since: "1h"},
+		{since: "1h", want: true},
+	} {
+		w := newWorld(t, "master")
+		w.caveat = Caveat{Text: text, Until: c.until}
+		found := w.ask(admin, Query{Since: c.since})
+		feed, err := w.Follow(t.Context(), admin, Query{Since: c.since}, "")
+		check.Must(t, err)
+		if slices.Contains(found.Notes, text) != c.want || slices.Contains(feed.Notes, text) != c.want {
+			t.Errorf("%+v: the search notes %q, and the feed %q", c, found.Notes, feed.Notes)
+		}
+	}
 }
 
 func TestFollow_ReportsEachLossOnce(t *testing.T) {

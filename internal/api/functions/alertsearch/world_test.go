@@ -154,6 +154,7 @@ type world struct {
 	t      testing.TB
 	nodes  []*testNode
 	losses []Loss
+	caveat Caveat
 	saved  *Saved
 	inbox  *inbox.Store // nil without an inbox
 	*Cluster
@@ -192,8 +193,8 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		w.mu.Unlock()
 	}
 	saved := func(context.Context) *Saved { return w.saved }
-	losses := func(context.Context) []Loss { return w.losses }
-	functions := Functions{Store: n.Store, Saved: saved, Losses: losses, Nodes: func() (list []Node) {
+	coverage := func(context.Context) Coverage { return Coverage{Losses: w.losses, Caveat: w.caveat} }
+	functions := Functions{Store: n.Store, Saved: saved, Coverage: coverage, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
 		}

@@ -42,11 +42,11 @@ func (s *Service) Handle(ctx context.Context, payload []byte) ([]byte, error) {
 
 // OfStore returns a Service that searches only the files of one node, which needn't be running.
 // whyAlone says why other nodes are missing; it is empty if there are none.
-func OfStore(store *alertsearch.Store, node, whyAlone string, losses ...alertsearch.Loss) *Service {
+func OfStore(store *alertsearch.Store, node, whyAlone string, coverage alertsearch.Coverage) *Service {
 	own := alertsearch.Functions{
-		Store:  store,
-		Nodes:  func() []alertsearch.Node { return []alertsearch.Node{{Name: node, Connected: true, Testudo: true}} },
-		Losses: func(context.Context) []alertsearch.Loss { return losses },
+		Store:    store,
+		Nodes:    func() []alertsearch.Node { return []alertsearch.Node{{Name: node, Connected: true, Testudo: true}} },
+		Coverage: func(context.Context) alertsearch.Coverage { return coverage },
 	}
 	cluster := alertsearch.NewCluster(alertsearch.ClusterConfig{Node: node, Calls: directCalls(own.Functions())})
 	s := &Service{cluster: cluster, node: node}
