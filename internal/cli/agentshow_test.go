@@ -50,10 +50,14 @@ func TestAgentsShowAndRestart(t *testing.T) {
 			})
 			return got
 		}
-		local := await("--home", worker.Home)
-		remote := await("--url", worker.URL, "--ca", worker.Path("api/configuration/ssl/server.crt"))
-		if !strings.Contains(local, "testudo:") && keepalive.ReplaceAllString(local, "") != keepalive.ReplaceAllString(remote, "") {
-			t.Errorf("%s: locally\n%s\nthrough the API\n%s", line, local, remote)
-		}
+		// Its state may also change between the two answers.
+		check.Within(t, time.Minute, func() string {
+			local := await("--home", worker.Home)
+			remote := await("--url", worker.URL, "--ca", worker.Path("api/configuration/ssl/server.crt"))
+			if !strings.Contains(local, "testudo:") && keepalive.ReplaceAllString(local, "") != keepalive.ReplaceAllString(remote, "") {
+				return fmt.Sprintf("%s: locally\n%s\nthrough the API\n%s", line, local, remote)
+			}
+			return ""
+		})
 	}
 }
