@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -12,8 +13,8 @@ import (
 	"testudo/internal/testkit/peertest"
 )
 
-// FuzzCommandArguments checks that every payload gets a reply, and that no file remains
-// after the session.
+// FuzzCommandArguments checks that every payload gets a reply, except an outdated peer's
+// introduction, and that no file remains after the session.
 func FuzzCommandArguments(f *testing.F) {
 	commands := []string{
 		"echo", "new_str", "str_upd", "err_str", "new_file", "file_upd", "file_end", "cancel_task",
@@ -23,7 +24,7 @@ func FuzzCommandArguments(f *testing.F) {
 		for _, arg := range []string{
 			"", " ", "12", "-1", "123 x", "None {}", "/queue/cluster/w1/a.zip", "/queue/cluster/w1/a.zip x",
 			"/../../etc/passwd", "queue/cluster/w1/../w2/a.zip", "\x00\xff", `{"release": "0.5", "features": []}`,
-			`None {"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}}`,
+			`{"features": []}`, `None {"__wazuh_exception__": {"__class__": "WazuhError", "__object__": {"code": 1}}}`,
 		} {
 			f.Add(uint8(i), arg, uint8(i+3), arg)
 		}
@@ -48,19 +49,32 @@ func FuzzCommandArguments(f *testing.F) {
 		ended := make(chan error, 1)
 		go func() { ended <- s.Run(context.Background()) }()
 		p := peertest.New(t, theirs)
-		for _, c := range []struct {
-			command uint8
-			arg     string
-		}{{first, one}, {second, two}} {
-			p.Ask(commands[int(c.command)%len(commands)], c.arg)
-		}
+		answered := isAnswered(p, commands[int(first)%len(commands)], one) &&
+			isAnswered(p, commands[int(second)%len(commands)], two)
 		p.Close()
-		<-ended
+		if err := <-ended; !answered && !errors.Is(err, ErrOutdatedPeer) {
+			t.Errorf("a request got no reply, and the session ended with %v", err)
+		}
 		fx := fixture{home: home}
 		for _, left := range fx.files() {
 			t.Errorf("left on disk: %q", left)
 		}
 	})
+}
+
+// isAnswered sends a request, and reports whether its reply arrives before the connection ends.
+func isAnswered(p *peertest.Peer, command, payload string) bool {
+	p.Last++
+	p.Send(p.Last, command, payload)
+	for {
+		f, err := p.Dec.Next()
+		if err != nil {
+			return false
+		}
+		if f.Counter == p.Last && peertest.IsReply(f.Command) {
+			return true
+		}
+	}
 }
 
 // FuzzUploadPath checks that only plain file names in the peer's own directory are
