@@ -193,6 +193,7 @@ func FuzzParseMessage(f *testing.F) {
 	for _, text := range []string{
 		`{"function":"add","arguments":{"name":"web-01","ip":"any","groups":"a,b","key_hash":"h","id":"7","key":"k"}}`,
 		`{"function":"add","arguments":{"name":"a","ip":"any","held":true,"force":{"enabled":true,"key_mismatch":false,"disconnected_time":{"enabled":true,"value":"1h"},"after_registration_time":60}}}`,
+		`{"function":"add","arguments":{"name":"a","ip":"any","force":{"enabled":true,"key_mismatch":false,"disconnected_time":{"enabled":true,"value":"40000000h"},"after_registration_time":60}}}`,
 		`{"function":"remove","arguments":{"id":"007","purge":true}} more`,
 		`{"FUNCTION":"get","function":"add","arguments":{"id":"\u0030\ud83d\ude00"}}`,
 		`{"function":"confirm","arguments":[{"id":7}]}`,

@@ -42,7 +42,7 @@ func (o object) duration(name string) (time.Duration, bool) {
 }
 
 // ParseTime parses a JSON duration in the replacement rules: either a number of seconds
-// or a string that ParseInterval accepts.
+// or a string that ParseInterval accepts. Both are clamped to maxSeconds.
 func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 	if n, ok := wholeNumber(raw); ok {
 		return clampedSeconds(n), true
@@ -52,7 +52,7 @@ func ParseTime(raw json.RawMessage) (d time.Duration, ok bool) {
 		return 0, false
 	}
 	d, err := ParseInterval(interval)
-	return d, err == nil
+	return clampedSeconds(seconds(d)), err == nil
 }
 
 // wholeNumber parses a JSON number, drops its fraction and clamps it to 32 bits.
