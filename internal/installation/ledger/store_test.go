@@ -101,13 +101,19 @@ func watch(t *testing.T, home confine.Dir, lease ledger.Lease) (*ledger.Store, *
 	tables := ledger.NewTables(ledger.Config{Home: home, IsMaster: true, Lease: lease, Health: health})
 	store := tables.Store(table)
 	go tables.Run(t.Context())
-	time.Sleep(time.Minute)
+	awaitRetries()
 	return store, health
+}
+
+// awaitRetries returns between two retries, so that none reads a file that the test is writing.
+func awaitRetries() {
+	time.Sleep(time.Minute)
+	synctest.Wait()
 }
 
 func wantConditions(t *testing.T, health *status.Board, want ...string) {
 	t.Helper()
-	time.Sleep(time.Minute)
+	awaitRetries()
 	var got []string
 	for _, c := range health.All() {
 		got = append(got, c.Name)
