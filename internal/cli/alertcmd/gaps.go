@@ -69,14 +69,23 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q alertcoverage.Reque
 	return report.Missing, e.Show(flags.JSON, report, gapsText(report, e.Width()))
 }
 
-// gapsText returns the table of gaps, and what to do about them.
+// gapsText returns the gaps, and why the list may be wrong.
 func gapsText(report alertcoverage.Report, width int) string {
-	if len(report.Gaps) == 0 {
+	text := gapsTable(report.Gaps, width)
+	if report.Note != "" {
+		text += "\n" + terminal.Printable(report.Note) + "\n"
+	}
+	return text
+}
+
+// gapsTable returns the table of gaps, and what to do about them.
+func gapsTable(gaps []alertsearch.Loss, width int) string {
+	if len(gaps) == 0 {
 		return "No alerts are known to be gone.\n"
 	}
 	advice := ""
-	rows := make([][]string, len(report.Gaps))
-	for i, gap := range report.Gaps {
+	rows := make([][]string, len(gaps))
+	for i, gap := range gaps {
 		from := "unknown"
 		state := "accepted"
 		if !gap.From.IsZero() {
@@ -87,9 +96,6 @@ func gapsText(report alertcoverage.Report, width int) string {
 			advice = "\nAn open gap makes searches incomplete. Put its files back, or run 'testudo alerts gaps accept NODE'.\n"
 		}
 		rows[i] = []string{terminal.Printable(gap.Node), from, alertTime(gap.Until), terminal.OrDash(causeTexts[gap.Cause]), state}
-	}
-	if report.Note != "" {
-		advice = "\n" + terminal.Printable(report.Note) + "\n"
 	}
 	columns := []terminal.Column{
 		{Title: "Node"},
