@@ -96,9 +96,13 @@ func (t *tail) mayOpenArray(units, rest string) bool {
 	case config.FormatAudit, config.FormatLines, config.FormatRegex:
 		return false
 	}
-	isEmptyLine := units == "" || units[0] == '\n' || units[0] == '\r'
-	if t.at.InLongLine || isEmptyLine || !unwrap.MayBeArray(units[:min(len(units), maxIndent)]) {
+	head := units[:min(len(units), maxIndent)]
+	if t.at.InLongLine || !unwrap.MayBeArray(head) {
 		return false
+	}
+	indent := head[:strings.IndexAny(head, "[{")]
+	if strings.ContainsAny(indent, "\r\n") {
+		return false // the bracket is on a later line
 	}
 	line, _, _ := strings.Cut(units, "\n")
 	wereRecordsSent := t.at.Sent > 0 && strings.Contains(line, "}") && t.at.Sent == len(t.form.decodeUnits(rest, len(line)))

@@ -114,6 +114,8 @@ func FuzzRead(f *testing.F) {
 		f.Add("a\r\n\x00\x00b\x00\n{\"a\": {}}\ntype=A msg=audit(1:2): \nb", uint8(i), uint8(4))
 	}
 	f.Add(utf16(unicode.LittleEndian, "\ufeffab\ncd\n"), uint8(0), uint8(7))
+	f.Add("a\n\x01\n{", uint8(0), uint8(4))
+	f.Add(" \n[{\"a\": 1}]\n", uint8(0), uint8(2))
 	r := newRig(f, sections...)
 	r.start()
 	file, err := os.Create(r.path("fuzz"))
