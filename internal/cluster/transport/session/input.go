@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/cluster/transport/wire"
+	"testudo/internal/platform/logging"
 )
 
 // input wraps the connection for the decoder and sets the deadline of each read. A
@@ -142,8 +143,11 @@ func (s *Session) answer(frame wire.Frame, r route) {
 
 // respond sends a handler's reply to a request.
 func (s *Session) respond(command string, counter uint32, r route, reply Reply, err error) {
-	if errors.Is(err, ErrClosed) && s.ctx.Err() != nil {
-		return // the session has ended; don't log that as a failed request
+	if err != nil && s.ctx.Err() != nil {
+		// The session's end cancels its handlers, and their errors don't always wrap that cause.
+		s.refusals.Log(s.log, slog.LevelDebug, "The session ended during a request",
+			slog.String("command", logging.Cut(command)), slog.String("error", logging.Quote(err.Error())))
+		return
 	}
 	if err != nil {
 		s.logRefusal(command, r, err)

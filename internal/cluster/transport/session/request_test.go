@@ -306,16 +306,21 @@ func TestRequest_HandlerErrors(t *testing.T) {
 
 // A request that is cut short by the end of its session is not logged as an error.
 func TestRequest_SessionEndsDuringHandler(t *testing.T) {
-	fx := newFixture(t, Config{}).run(func(m *Mux) {
-		m.Handle("last", func(_ context.Context, s *Session, _ []byte) (Reply, error) {
-			s.Close(nil)
-			return Reply{}, ErrClosed
+	for _, err := range []error{ErrClosed, context.Canceled, PlainError("context canceled")} {
+		closed := make(chan struct{})
+		fx := newFixture(t, Config{}).run(func(m *Mux) {
+			m.Handle("last", func(_ context.Context, s *Session, _ []byte) (Reply, error) {
+				s.Close(nil)
+				close(closed)
+				return Reply{}, err
+			})
 		})
-	})
-	fx.p.Send(1, "last", "")
-	_ = fx.end()
-	if n := fx.lines.Count("level=ERROR"); n > 0 {
-		t.Errorf("log: %s", fx.lines)
+		fx.p.Send(1, "last", "")
+		<-closed
+		_ = fx.end()
+		if n := fx.lines.Count("level=ERROR"); n > 0 {
+			t.Errorf("%#v: the log has %s", err, fx.lines)
+		}
 	}
 }
 
