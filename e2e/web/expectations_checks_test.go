@@ -55,6 +55,8 @@ func TestExpectations_MayRepeat(t *testing.T) {
 		{`{"method":"POST","path":"/agents","expect":{"status":200}}`, http.StatusBadRequest, `{"error":1705}`, true},
 		{`{"method":"POST","path":"/agents","expect":{"status":400}}`, http.StatusOK, `{"error":0}`, false},
 		{`{"method":"GET","path":"/agents","expect":{"status":401}}`, http.StatusOK, `{"error":0}`, false},
+		{`{"method":"GET","path":"/agents","expect":{"status":[200,403]}}`, http.StatusOK, `{"error":0}`, true},
+		{`{"method":"GET","path":"/agents","expect":{"status":[200,403]}}`, http.StatusForbidden, `{}`, false},
 		{`{"method":"GET","path":"/agents","expect":{"status":200}}`, http.StatusUnauthorized, `{}`, false},
 		{`{"method":"GET","path":"/agents","expect":{"status":200}}`, http.StatusInternalServerError, `{"error":1000}`, false},
 		{`{"method":"GET","path":"/security/users","expect":{"status":200}}`, http.StatusOK, `{"error":0}`, false},

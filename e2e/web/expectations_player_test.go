@@ -100,9 +100,10 @@ var restartsAgents = regexp.MustCompile(`^/agents/(.*/)?(restart|reconnect)$|^/a
 // at once. Nor is a request that caused an unexpected internal error.
 func (p *player) mayRepeat(l *expectation, status int, body any) bool {
 	outcome, _ := findValue(body, "error")
+	demandsRefusal := !l.accepts(http.StatusOK) && (l.accepts(http.StatusUnauthorized) || l.accepts(http.StatusForbidden))
 	switch {
 	case strings.HasPrefix(l.Path, "/security/"),
-		l.accepts(http.StatusUnauthorized), l.accepts(http.StatusForbidden), status == http.StatusUnauthorized, status == http.StatusForbidden,
+		demandsRefusal, status == http.StatusUnauthorized, status == http.StatusForbidden,
 		status == http.StatusInternalServerError && (outcome == nil || outcome == json.Number("1000")):
 		return false
 	case restartsAgents.MatchString(l.Path):
