@@ -318,3 +318,19 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// An answer that is handled after its session has ended isn't logged: Ask has reported that end.
+func TestWorker_AnswerAfterTheSession(t *testing.T) {
+	m, _ := master(newHome(t))
+	w, log, stop := worker(t, m, "w1")
+	w.mu.Lock()
+	s := w.session
+	w.mu.Unlock()
+	stop()
+	if _, err := w.handleInline(t.Context(), s, []byte("17 answer")); err != nil {
+		t.Fatal(err)
+	}
+	if log.Count("level=ERROR") > 0 {
+		t.Error(log)
+	}
+}

@@ -185,31 +185,31 @@ func (w *Worker) handleAnswer(_ context.Context, s *session.Session, payload []b
 		a.err = errcode.Wrap(errcode.StringAbsent, nil, a.err)
 	}
 	if !w.deliver(string(client), a) {
-		w.undelivered(string(client))
+		w.undelivered(s, string(client))
 	}
 	return session.OK(textForwarded), nil
 }
 
 // handleInline handles cmdInline, whose payload is "CLIENT ANSWER".
-func (w *Worker) handleInline(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (w *Worker) handleInline(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	client, data, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
 		return session.Reply{}, errors.New("client and answer expected")
 	}
 	if !w.deliver(string(client), answer{data: bytes.Clone(data)}) {
-		w.undelivered(string(client))
+		w.undelivered(s, string(client))
 	}
 	return session.OK(textForwarded), nil
 }
 
 // handleError handles cmdError, whose payload is "CLIENT TEXT".
-func (w *Worker) handleError(_ context.Context, _ *session.Session, payload []byte) (session.Reply, error) {
+func (w *Worker) handleError(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	client, text, ok := bytes.Cut(payload, []byte{' '})
 	if !ok {
 		return session.Reply{}, errors.New("client and text expected")
 	}
 	if !w.deliver(string(client), answer{err: session.PlainError(text)}) {
-		w.undelivered(string(client))
+		w.undelivered(s, string(client))
 		return session.Reply{}, fmt.Errorf("no client %.64q", client)
 	}
 	return session.OK(textErrorForwarded), nil
@@ -217,7 +217,10 @@ func (w *Worker) handleError(_ context.Context, _ *session.Session, payload []by
 
 // undelivered logs that an answer couldn't be delivered because its client has stopped
 // waiting. The master may have carried out the request without the client knowing.
-func (w *Worker) undelivered(client string) {
+func (w *Worker) undelivered(s *session.Session, client string) {
+	if s.Cause() != nil {
+		return // the session's end has ended the wait, and Ask has reported that
+	}
 	w.refusals.Log(w.log, slog.LevelError, "Error sending sendsync response to local client: it has disconnected or timed out",
 		slog.String("client", logging.Cut(client)))
 }
