@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -115,7 +116,10 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add(utf16(unicode.LittleEndian, "\ufeffab\ncd\n"), uint8(0), uint8(7))
 	f.Add("a\n\x01\n{", uint8(0), uint8(4))
+	f.Add("[{}\"a\":b\n", uint8(0), uint8(4))
 	f.Add(" \n[{\"a\": 1}]\n", uint8(0), uint8(2))
+	// An array's records are sent before their line ends, so a cut after its start can change the events.
+	arrayStart := regexp.MustCompile(`\[[\x00- ]*[{\]]`)
 	r := newRig(f, sections...)
 	r.start()
 	file, err := os.Create(r.path("fuzz"))
@@ -145,10 +149,10 @@ func FuzzRead(f *testing.F) {
 				t.Fatalf("event %q", event)
 			}
 		}
-		// Compare the events only if the first part and the whole text are detected as the
-		// same encoding.
+		parts := events(text[:cut], text[cut:])
 		first, all := detectForm(strings.NewReader(text[:cut])), detectForm(strings.NewReader(text))
-		if parts := events(text[:cut], text[cut:]); first.newline == all.newline && first.endsAtCR == all.endsAtCR && !slices.Equal(parts, whole) {
+		isSameEncoding := first.newline == all.newline && first.endsAtCR == all.endsAtCR
+		if isSameEncoding && !arrayStart.MatchString(text[:cut]) && !slices.Equal(parts, whole) {
 			t.Fatalf("in two parts %q, at once %q", parts, whole)
 		}
 	})
