@@ -154,17 +154,24 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}
 }
 
+const errNoPiece = session.PlainError("the master has no such settings")
+
 // servePiece answers getCommand.
 func (m *Master) servePiece(_ context.Context, s *session.Session, payload []byte) (session.Reply, error) {
 	var digest string
 	var offset int
-	e := m.current(isPlain(s))
-	if _, err := fmt.Sscanf(string(payload), "%64s %d", &digest, &offset); err == nil && e != nil {
-		if i := slices.Index(e.id[:], digest); i >= 0 && offset >= 0 && offset <= len(e.packs[i]) {
-			return session.OK(e.packs[i][offset:min(offset+pieceBytes, len(e.packs[i]))]), nil
-		}
+	if _, err := fmt.Sscanf(string(payload), "%64s %d", &digest, &offset); err != nil {
+		return session.Reply{}, errNoPiece
 	}
-	return session.Reply{}, session.PlainError("the master has no such settings")
+	e := m.current(isPlain(s))
+	if e == nil || !slices.Contains(e.id[:], digest) {
+		return session.ErrorReply(errNoPiece), nil // not logged: an edit has replaced the offer, and the follower asks again
+	}
+	packed := e.packs[slices.Index(e.id[:], digest)]
+	if offset < 0 || offset > len(packed) {
+		return session.Reply{}, errNoPiece
+	}
+	return session.OK(packed[offset:min(offset+pieceBytes, len(packed))]), nil
 }
 
 // setProblem records the problem that a follower has reported; "" means none.

@@ -25,12 +25,26 @@ func TestLargeRulesetAndBadRequests(t *testing.T) {
 		_, w, _ := pairtest.Connect(t, "x", false, pairtest.Of(a.master.Offer), pairtest.Of())
 		e := a.master.current(false)
 		for payload, command := range map[string]string{
-			e.id[0] + " -1": getCommand, e.id[0] + " 99999999": getCommand, "other 0": getCommand,
+			e.id[0] + " -1": getCommand, e.id[0] + " 99999999": getCommand, "no offset": getCommand,
 			`{"problem":"` + strings.Repeat("x", 9*maxProblem) + `"}`: followCommand,
 		} {
 			if _, err := w.Request(t.Context(), command, []byte(payload)); err == nil {
 				t.Errorf("%s %.80s is answered", command, payload)
 			}
+		}
+	})
+}
+
+// A follower can ask for an offer that an edit has just replaced. That is no error of the master.
+func TestReplacedOffer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a, _ := pair(t)
+		m, w, _ := pairtest.Connect(t, "x", false, pairtest.Of(a.master.Offer), pairtest.Of())
+		if _, err := w.Request(t.Context(), getCommand, []byte("replaced 0")); err == nil {
+			t.Error("the request is answered")
+		}
+		if m.Log.Count("level=ERROR") > 0 {
+			t.Error(m.Log)
 		}
 	})
 }
