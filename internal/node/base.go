@@ -15,6 +15,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/node/restart"
 	"testudo/internal/node/selfcheck"
 	"testudo/internal/node/services"
@@ -36,6 +37,7 @@ type base struct {
 	cfg       *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home      confine.Dir
 	ownTables *ledger.Tables      // the tables that are never replicated
+	clock     *trustedtime.Clock  // for deleting by date
 	notifier  *filewatch.Notifier // nil if files are only polled
 	keys      *keytable.Table
 	holders   *keystore.Holders

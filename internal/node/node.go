@@ -180,6 +180,7 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.add(newClock(b))
 	b.accepted = newAccepted(b, &n.roles)
 	n.add(newOwnTables(b))
 	return nil
