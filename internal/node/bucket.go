@@ -22,7 +22,7 @@ func newBucket(b *base, bucket *alertsearch.Bucket, e *election, destinations *f
 	})
 	s.onClose(always(func() {
 		if hasRun {
-			destinations.CloseMirrors(b.ending())
+			_ = destinations.CloseMirrors(b.ending()) // it logs its errors
 		}
 	}))
 	return s

@@ -196,6 +196,7 @@ func newForwarders(o Options, destinations []Destination) (all forwarders) {
 func newForwarder(o Options, d Destination) *Forwarder {
 	o.Health = o.Health.Scope()
 	f := &Forwarder{o: o, d: d, log: o.Log.With("destination", d.Name), reduced: map[string]time.Time{}, batchSize: maxBatchAlerts}
+	f.finishing = make(chan struct{}, 1)
 	f.in = reader{dir: filepath.Join(o.Home.Name(), d.Source.dir()), source: d.Source, lost: f.reportGap}
 	return f
 }

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/retry"
+	"testudo/internal/platform/wakeup"
 )
 
 const (
@@ -50,6 +51,11 @@ type Forwarder struct {
 	task       *lifecycle.Member
 	digest     string      // digest of d.Files
 	isReplaced atomic.Bool // the Pool stops the Forwarder, but the node goes on
+
+	finishing chan struct{} // has an element after Pool.Finish, which ends one pause
+	isFinal   atomic.Bool   // no further record will be written
+	isAtFinal bool          // the reader has returned the last of these records
+	isDone    atomic.Bool   // the destination has them all
 
 	in       reader
 	current  *filewatch.Watch // watch of the file that the analysis writes
@@ -153,6 +159,7 @@ func (f *Forwarder) runAlerts(ctx, sending context.Context) {
 // waitForAlerts pauses at the end of the file. While no alerts come, it still returns every second,
 // for retries and acknowledgements.
 func (f *Forwarder) waitForAlerts(ctx context.Context) {
+	f.noteDone()
 	f.current.WaitTick(ctx, pollInterval, time.Second)
 	_ = f.current.IsDue() // only renews the watch; the caller reads the file anyway
 }
@@ -193,6 +200,7 @@ func (f *Forwarder) advance() {
 
 // read returns the next record. If there is none, it returns nil and sets f.atEnd.
 func (f *Forwarder) read(ctx context.Context) (record []byte) {
+	isFinal := f.isFinal.Load()
 	if f.period != nil {
 		record, f.readErr = f.period.next(ctx, &f.in, f.log)
 	} else {
@@ -201,6 +209,7 @@ func (f *Forwarder) read(ctx context.Context) (record []byte) {
 	if f.atEnd = record == nil; f.atEnd && ctx.Err() == nil && f.period == nil {
 		f.reportRead(f.readErr)
 	}
+	f.isAtFinal = isFinal && f.atEnd && f.readErr == nil && ctx.Err() == nil
 	return record
 }
 
@@ -298,7 +307,7 @@ func (f *Forwarder) skipIfOld(a *Alert) bool {
 // ones that go into the same delivery.
 func (f *Forwarder) gather(ctx, sending context.Context, first *Alert) []*Alert {
 	f.setOldest(first.Time, first.File, first.Offset)
-	if f.d.Delay > 0 {
+	if f.d.Delay > 0 && !f.isFinal.Load() {
 		f.wait(ctx, min(f.d.Delay, time.Until(first.Time.Add(f.d.Delay))))
 	}
 	alerts := f.waitForQuota(ctx, sending, []*Alert{first})
@@ -336,7 +345,7 @@ func (f *Forwarder) wait(ctx context.Context, d time.Duration) {
 		f.save()
 		f.warnOfLosses()
 		f.in.releaseDeleted()
-		lifecycle.Sleep(ctx, d)
+		wakeup.WaitUntil(ctx, f.finishing, time.After(d))
 	}
 }
 

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"time"
 
@@ -102,12 +103,14 @@ func (r Reporter) Warn(text string) {
 }
 
 // CloseMirrors lets the mirrors deliver the last records, for a bounded time. Run must have returned.
-func (p *Pool) CloseMirrors(how Ending) {
+// It logs its error, and later calls do nothing.
+func (p *Pool) CloseMirrors(how Ending) (err error) {
 	all, _ := p.current()
-	all.closeMirrors(how)
+	p.closing.Do(func() { err = all.closeMirrors(how) })
+	return err
 }
 
-func (all forwarders) closeMirrors(how Ending) {
+func (all forwarders) closeMirrors(how Ending) error {
 	limit := mirrorStopTime
 	if how == Interrupted {
 		limit = mirrorReplaceTime
@@ -115,18 +118,21 @@ func (all forwarders) closeMirrors(how Ending) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	var closing sync.WaitGroup
-	for _, f := range all {
+	failures := make([]error, len(all))
+	for i, f := range all {
 		if f.d.Mirror == nil {
 			continue
 		}
 		closing.Go(func() {
 			if err := f.d.Mirror.Close(ctx, how); err != nil {
+				failures[i] = err
 				f.log.Error("The node stops before its bucket has all alerts; keep its disk, and start it again to upload them.",
 					"backlog", terminal.Size(f.d.Mirror.Waiting().Bytes), "error", err)
 			}
 		})
 	}
 	closing.Wait()
+	return errors.Join(failures...)
 }
 
 // warnOfRemoval logs the backlog of a Mirror that has no successor.

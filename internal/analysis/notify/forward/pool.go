@@ -21,7 +21,8 @@ type forwarders []*Forwarder
 // Pool delivers alerts to destinations that can change while it runs. The zero value has none.
 // It implements daily.Deliveries, which includes the destinations that are off by mistake.
 type Pool struct {
-	tasks lifecycle.Set
+	tasks   lifecycle.Set
+	closing sync.Once // see CloseMirrors
 
 	mu       sync.Mutex
 	all      forwarders
@@ -54,7 +55,7 @@ func (p *Pool) Use(o Options, destinations []Destination) error {
 		tasks = append(tasks, f.task)
 	}
 	p.tasks.Remove(tasks...)
-	leaving.closeMirrors(Interrupted)
+	_ = leaving.closeMirrors(Interrupted) // it logs its errors
 	for _, old := range leaving {
 		old.o.Health.ClearOwn()
 		if at := slices.IndexFunc(fresh, func(f *Forwarder) bool { return f.d.Name == old.d.Name }); at >= 0 {

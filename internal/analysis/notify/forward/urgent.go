@@ -63,7 +63,7 @@ func (f *Forwarder) waitForQuota(ctx, sending context.Context, alerts []*Alert) 
 	defer f.o.Health.Clear(condition)
 	for logged := false; ctx.Err() == nil; logged = true {
 		end := f.startHour()
-		if f.state.Sent < f.d.PerHour {
+		if f.state.Sent < f.d.PerHour || f.isFinal.Load() {
 			break
 		}
 		if !logged {
