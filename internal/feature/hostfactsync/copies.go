@@ -112,6 +112,11 @@ func (c *copies) prune() {
 	maps.DeleteFunc(c.facts, func(k key, kept copied) bool {
 		return kept.askedAt.Before(oldest) || kept.holder != c.holder(k.id)
 	})
+	hasCopies := map[string]bool{}
+	for _, kept := range c.facts {
+		hasCopies[kept.node] = true
+	}
+	maps.DeleteFunc(c.usage, func(node string, _ usage) bool { return !hasCopies[node] })
 }
 
 // admit reports whether there is room for the new facts in a worker's reply.

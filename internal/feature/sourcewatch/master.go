@@ -110,7 +110,7 @@ func (m *Master) unlock() {
 		if r.IsSilent && r.orphaned == 0 {
 			silences++
 		}
-		if r.IsUnknown && !r.IsAccepted {
+		if r.IsUnknown && !r.IsAccepted && r.orphaned == 0 {
 			titles = append(titles, logging.Quote(r.Title()))
 		}
 	}

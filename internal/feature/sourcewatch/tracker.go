@@ -85,7 +85,7 @@ func (t *tracker) update(in round) error {
 	var overdue []string
 	for id, r := range t.records {
 		r.orphaned += in.step
-		if !in.isRemoved(r) {
+		if !in.isRemoved(r) && !in.hasLostItsNode(r) {
 			r.orphaned = 0
 		}
 		s := in.sources[id]
@@ -122,6 +122,9 @@ func (t *tracker) update(in round) error {
 func (in round) isRemoved(r *record) bool {
 	return r.HasAgent() && in.agents != nil && in.agents[r.Agent()].Name != r.AgentName
 }
+
+// hasLostItsNode reports whether the source is a log of a node that has left the cluster.
+func (in round) hasLostItsNode(r *record) bool { return r.LocalTo != "" && in.nodes[r.LocalTo] == nil }
 
 // wouldHear reports whether a line of the source would have been noticed in this round.
 func (in round) wouldHear(id string, r *record) bool {

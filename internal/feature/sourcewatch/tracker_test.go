@@ -231,3 +231,17 @@ func TestReadTable_IsBounded(t *testing.T) {
 		t.Errorf("it keeps %d rows", len(all.Rows))
 	}
 }
+
+func TestTracker_DropsTheLogsOfAFormerNode(t *testing.T) {
+	c := newCluster(t)
+	c.send(2*day, "b", source.Source{Kind: source.File, Name: "/var/log/syslog", AgentID: "000", LocalTo: "b"})
+	c.wait(time.Hour)
+	c.expect("began")
+	delete(c.nodes, "b")
+	delete(c.lasts, "b")
+	c.wait(orphanTime + 5*time.Minute)
+	c.expect("")
+	if len(c.tracker.records) != 0 {
+		t.Errorf("left: %v", c.tracker.records)
+	}
+}

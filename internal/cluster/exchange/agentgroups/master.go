@@ -178,9 +178,10 @@ func (m *Master) left(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.workers, c)
-	if len(m.away) < maxAway {
-		m.away[c.s.Name()] = c.newest()
+	if len(m.away) >= maxAway { // most of them have left for good; the others then count as new
+		clear(m.away)
 	}
+	m.away[c.s.Name()] = c.newest()
 	wakeup.Notify(m.progress)
 }
 
