@@ -124,11 +124,27 @@ func (s *auditLog) joined(node identity.Peer, invitation, from string) {
 	pairs.Add("role", string(node.Role))
 	pairs.Add("invitation", invitation)
 	address, _ := netip.ParseAddr(from) // the zero address if it isn't a TCP connection
+	kind := audit.Access
+	if node.Ephemeral { // an autoscaler adds several a day
+		kind = audit.Routine
+	}
 	s.trail.Record(audit.Entry{
 		Address: address,
 		Action:  "join",
 		Object:  pairs.String(),
-		Change:  audit.Access.Titled("Join node"),
+		Change:  kind.Titled("Join node"),
+		Outcome: audit.Success,
+	})
+}
+
+// left implements departure.Master.Left.
+func (s *auditLog) left(node string) {
+	var pairs audit.Pairs
+	pairs.Add("node", node)
+	s.trail.Record(audit.Entry{
+		Action:  "leave",
+		Object:  pairs.String(),
+		Change:  audit.Routine.Titled("Remove ephemeral worker"),
 		Outcome: audit.Success,
 	})
 }

@@ -23,11 +23,12 @@ func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (p rolePart, 
 		Name: cluster.NodeName, Cluster: cluster.Name, Port: cluster.Port, Own: s.identity, Tables: r.tables,
 		Lifetime: s.cfg.Testudo.Limits.CertificateLifetime, Addresses: s.joinAddresses, CanInvite: s.canInvite,
 		Workers: m.members, Absent: m.absent, Members: s.election.members,
-		Settings:     func(ctx context.Context) ([]byte, error) { return m.settings.Snapshot(ctx) },
-		Joined:       s.audit.joined,
-		Standing:     s.options.Standing,
-		RemoveMember: func(ctx context.Context, name string) error { return s.election.controller.Replica().Remove(ctx, name) },
-		Log:          s.log, Health: r.health,
+		Settings:         func(ctx context.Context) ([]byte, error) { return m.settings.Snapshot(ctx) },
+		Joined:           s.audit.joined,
+		Standing:         s.options.Standing,
+		EphemeralWorkers: s.options.EphemeralWorkers,
+		RemoveMember:     func(ctx context.Context, name string) error { return s.election.controller.Replica().Remove(ctx, name) },
+		Log:              s.log, Health: r.health,
 	})
 	if err != nil {
 		return p, fmt.Errorf("open the nodes' identities: %w", err)

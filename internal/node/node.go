@@ -27,6 +27,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/feature/dailybackup"
+	"testudo/internal/feature/departure"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -73,6 +74,8 @@ type Options struct {
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs
 	Standing []*identity.Standing
+	// EphemeralWorkers makes the plain workers of these invitations ephemeral.
+	EphemeralWorkers bool
 
 	// Downloads fetches lists and agents' packages; nil means http.DefaultTransport.
 	Downloads http.RoundTripper
@@ -100,6 +103,8 @@ type Node interface {
 	ReloadUnlessHeld(ctx context.Context) error
 	// LeaveBalancers moves agents to other nodes before a restart.
 	LeaveBalancers(ctx context.Context, hasOthers func() bool)
+	// Leave says that no restart follows the coming stop, so an ephemeral worker leaves its cluster.
+	Leave()
 }
 
 // instance implements Node.
@@ -131,6 +136,7 @@ type instance struct {
 	syslog      *syslogPorts
 	input       *httpInput
 	http        *httpAPI
+	departure   *departure.Steps
 
 	isLeaving  atomic.Bool     // see LeaveBalancers
 	stopWanted <-chan struct{} // closed when the context of Run ends
@@ -263,6 +269,9 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 		return err
 	}
 
+	n.departure = n.newDeparture()
+	n.add(atStop("leaving", n.departure.Leave))
+
 	// Before the analysis, so that a new destination gets the first alert of a new level.
 	n.notify, err = newNotifications(b, n.functions.bucket, n.analysisBacklog)
 	n.add(n.notify)
@@ -271,6 +280,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	}
 	n.add(newBucket(b, n.functions.bucket, n.election, &n.notify.pool))
 	n.add(newInventoryIndex(b, n.db, roles))
+	n.add(atStop("last deliveries", n.departure.Deliver))
 
 	stalled := func(is bool) { n.listen.setStalled(is) } // Late: n.listen is built later
 	n.analysis, err = newAnalysis(b, n.files, n.db, n.correlation, n.logins, roles, stalled)
@@ -278,6 +288,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.add(atStop("last events", n.departure.Analyse))
 	events := n.analysis.events
 	n.add(newLocalLogs(b, n.analysis))
 	n.add(newRecords(b, n.audit, n.analysis))
@@ -320,7 +331,7 @@ func (n *instance) buildOperations(ctx context.Context) error {
 		return err
 	}
 	isStopWanted := func() bool { return wakeup.IsClosed(n.stopWanted) }
-	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReady, isStopWanted))
+	n.add(newHealth(b, roles, n.analysis.events, n.whyUnready, isStopWanted))
 	n.add(newReloads(b, n.services, n.ReloadUnlessHeld))
 	return nil
 }

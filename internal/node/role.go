@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/feature/dailybackup"
+	"testudo/internal/feature/departure"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/installation/config"
@@ -121,6 +122,7 @@ type roleRunner struct {
 	roles         *roleSwitch
 	confirmations *registrar.Confirmations // tracks which new keys are confirmed; outlives each role
 	lostMaster    atomic.Bool              // see healthalert.Takeover.SawLoss
+	leaving       departure.Worker         // outlives each role
 	// runRoles is the task that runs the first role and any later ones. A test may replace it
 	// before the node runs.
 	runRoles func(ctx context.Context, first *role) error

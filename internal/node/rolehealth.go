@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"testudo/internal/api/functions"
@@ -10,6 +11,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/feature/healthalert"
 	"testudo/internal/installation/identity"
+	"testudo/internal/platform/logging"
 )
 
 // masterHealth builds the master's verdict on the cluster: for status, doctor and the web UI, and for
@@ -53,10 +55,14 @@ func (s *roleRunner) diagnosisConfig(r *role) health.MasterConfig {
 				outcome, err = s.forgetWorker(ctx, m, name)
 				return err
 			})
+			if err == nil && outcome == health.Forgotten {
+				s.log.Info("Forgot node " + logging.Quote(name) + " at an operator's request.")
+			}
 			return outcome, err
 		},
-		GoneWith: m.coverage.GoneWith,
-		Remark:   m.coverage.Remark,
+		GoneWith:  m.coverage.GoneWith,
+		Ephemeral: m.obstacles,
+		Remark:    func() string { return strings.TrimSpace(m.coverage.Remark() + " " + m.authority.ExpiryNotice()) },
 	}
 }
 

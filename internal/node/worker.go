@@ -63,6 +63,7 @@ var workerParts = []partBuilder{
 	// The cluster.
 	(*roleRunner).workerHealth,
 	(*roleRunner).workerRestarts,
+	(*roleRunner).workerDepartures,
 	(*roleRunner).dailyBackup,
 }
 

@@ -37,13 +37,15 @@ func (c *cluster) Candidates() []string {
 	return c.ownVitals().Eligible
 }
 
-// role returns "Master", "Standby" or "Worker".
+// role returns "Master", "Standby", "Ephemeral worker" or "Worker".
 func (c *cluster) role(n *clusterview.Node) string {
 	switch {
 	case n.Master:
 		return "Master"
 	case slices.Contains(c.Candidates(), n.Name):
 		return "Standby"
+	case slices.ContainsFunc(c.Reports, func(r health.Report) bool { return r.Node == n.Name && r.Ephemeral }):
+		return "Ephemeral worker"
 	}
 	return "Worker"
 }

@@ -40,11 +40,12 @@ func (f *identityFlags) run(e *command.Env, request authority.Request, text func
 
 type ctlInviteCmd struct {
 	identityFlags
-	Valid    time.Duration `default:"1h" placeholder:"TIME" help:"How long the token is valid, such as 10m or 48h. Default: 1h."`
-	Uses     int           `default:"1" placeholder:"N" help:"Number of nodes that can join with the token. Default: 1."`
-	Eligible bool          `name:"master-eligible" xor:"role" help:"The nodes can take over from the master. They hold all its secrets."`
-	Witness  bool          `xor:"role" help:"The node only votes in the election of the master. It holds all its secrets."`
-	Address  []string      `placeholder:"HOST[:PORT]" help:"Where the new nodes reach the master. Repeatable. Default: the addresses of the master and the standbys."`
+	Valid     *time.Duration `placeholder:"TIME" help:"How long the token is valid, such as 10m or 48h. Default: 1h, or a year with --ephemeral."`
+	Uses      *int           `placeholder:"N" help:"Number of nodes that can join with the token. Default: 1, or any number with --ephemeral."`
+	Ephemeral bool           `xor:"role" help:"For autoscalers: a worker that stops leaves the cluster by itself, once the bucket has all its alerts."`
+	Eligible  bool           `name:"master-eligible" xor:"role" help:"The nodes can take over from the master. They hold all its secrets."`
+	Witness   bool           `xor:"role" help:"The node only votes in the election of the master. It holds all its secrets."`
+	Address   []string       `placeholder:"HOST[:PORT]" help:"Where the new nodes reach the master. Repeatable. Default: the addresses of the master and the standbys."`
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -54,7 +55,7 @@ func (*ctlInviteCmd) Help() string {
 
 // Validate checks the ranges of the flags.
 func (c *ctlInviteCmd) Validate() error {
-	if c.Valid <= 0 || c.Uses < 1 {
+	if q := c.request(); q.Valid <= 0 || q.Uses < 1 {
 		return errors.New("--valid and --uses must be positive")
 	}
 	for _, address := range c.Address {
@@ -65,26 +66,37 @@ func (c *ctlInviteCmd) Validate() error {
 	return nil
 }
 
+// request returns the request for the flags.
+func (c *ctlInviteCmd) request() authority.Request {
+	q := authority.Request{Op: authority.OpInvite, Role: identity.Worker, Valid: time.Hour, Uses: 1, Addresses: c.Address}
+	switch {
+	case c.Eligible:
+		q.Role = identity.Eligible
+	case c.Witness:
+		q.Role = identity.Witness
+	case c.Ephemeral:
+		q.Op = authority.OpInviteEphemeral
+		q.Valid = 366 * 24 * time.Hour
+		q.Uses = authority.Unlimited
+	}
+	if c.Valid != nil {
+		q.Valid = *c.Valid
+	}
+	if c.Uses != nil {
+		q.Uses = *c.Uses
+	}
+	return q
+}
+
 // Run prints a new token.
 func (c *ctlInviteCmd) Run(e *command.Env) error {
-	request := authority.Request{
-		Op:        authority.OpInvite,
-		Role:      identity.Worker,
-		Valid:     c.Valid,
-		Uses:      c.Uses,
-		Addresses: c.Address,
-	}
-	if c.Eligible {
-		request.Role = identity.Eligible
-	} else if c.Witness {
-		request.Role = identity.Witness
-	}
+	request := c.request()
 	r, err := c.run(e, request, func(r authority.Report) string { return r.Token + "\n" })
 	if err == nil && !c.JSON && terminal.New(e.Err).Terminal() {
 		fmt.Fprintf(e.Err, "Invitation %s leads to %s, and is valid until %s.\n"+
 			"Run 'testudo join --token-file -' on the new machine, and paste the token.\n",
 			terminal.Printable(r.ID), terminal.Printable(strings.Join(r.Addresses, ", ")),
-			time.Now().Add(c.Valid).Format(time.DateTime))
+			time.Now().Add(request.Valid).Format(time.DateTime))
 	}
 	return err
 }

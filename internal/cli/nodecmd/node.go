@@ -95,6 +95,8 @@ func (c *Node) Run(e *command.Env) error {
 		Mounted:     dirs,
 		Standing:    standing,
 		LogToStderr: !c.Quiet && e.Daemon == nil,
+
+		EphemeralWorkers: c.EphemeralWorkers,
 	}
 	switch good, cause := lastgood.Substitute(config.LoadOptions{Home: dir}, cfg, problems); {
 	case good != nil && conf == "":
@@ -110,7 +112,8 @@ func (c *Node) Run(e *command.Env) error {
 	return run(e, n)
 }
 
-// prepare returns the mounted directories. With --peers, it also creates a missing home.
+// prepare returns the mounted directories. With --peers, it also creates a missing home. An ephemeral
+// worker that has left joins again.
 func (c *Node) prepare(e *command.Env) (dirs mounted.Dirs, standing []*identity.Standing, err error) {
 	if dirs.Settings, err = command.AbsolutePath(c.Settings); err != nil {
 		return dirs, nil, err
@@ -118,9 +121,11 @@ func (c *Node) prepare(e *command.Env) (dirs mounted.Dirs, standing []*identity.
 	if dirs.Secrets, err = command.AbsolutePath(c.Secrets); err != nil {
 		return dirs, nil, err
 	}
+	dir, _ := home.Locate(c.Home)
 	if len(c.Peers) > 0 {
-		dir, _ := home.Locate(c.Home)
 		standing, err = c.PrepareHome(e, dir, dirs)
+	} else if !c.Test && identity.HasLeft(dir) {
+		err = setupcmd.Rejoin(e, dir)
 	}
 	return dirs, standing, err
 }

@@ -25,7 +25,7 @@ type Join struct {
 	newNodeFlags
 	Address    string `placeholder:"HOST[:PORT]" help:"Where the other master-eligible nodes reach this node. Default: --bind or --listen, else the address from which it connects."`
 	Again      bool   `xor:"mode" help:"Give the stopped node in an existing home a new identity. It keeps its name, ports and data."`
-	Unattended bool   `xor:"mode" help:"For services and containers: do nothing if the home has joined."`
+	Unattended bool   `xor:"mode" help:"For services and containers: do nothing if the home has joined, unless it has left as an ephemeral worker."`
 	JSON       bool   `name:"json" help:"Write JSON."`
 	initPortFlags
 }
@@ -77,7 +77,9 @@ func (c *Join) Run(e *command.Env) error {
 	if !c.Again && !c.Unattended {
 		dir = home.LocateNew(c.Home)
 	}
-	if c.Unattended && identity.Exists(dir) {
+	hasToken := c.TokenFile != "" || os.Getenv(tokenVariable) != ""
+	isReturning := c.Unattended && hasToken && identity.HasLeft(dir)
+	if c.Unattended && identity.Exists(dir) && !isReturning {
 		return c.reportJoined(e, dir)
 	}
 	token, err := c.token(e)
@@ -85,6 +87,9 @@ func (c *Join) Run(e *command.Env) error {
 		return err
 	}
 	o := setup.Join{Name: c.Name, Address: c.Address, Logs: c.Logs, Again: c.Again, Ports: setup.Ports(c.initPortFlags)}
+	if isReturning {
+		o = setup.Returning()
+	}
 	joined, err := o.Run(e.Ctx, dir, token)
 	if err != nil {
 		return asUsage(err)
@@ -131,7 +136,11 @@ func (c *Join) report(e *command.Env, dir string, j *setup.Joined) error {
 
 	text := fmt.Sprintf("Joined cluster %s, whose master is %s, through %s.\n",
 		terminal.Printable(j.Identity.Cluster), terminal.Printable(j.Master), terminal.Printable(j.Via))
-	text += fmt.Sprintf("Home of %s %s: %s\n", roleNames[j.Self.Role], terminal.Printable(j.Self.Name), dir)
+	role := roleNames[j.Self.Role]
+	if j.Self.Ephemeral {
+		role = "ephemeral " + role
+	}
+	text += fmt.Sprintf("Home of %s %s: %s\n", role, terminal.Printable(j.Self.Name), dir)
 	report := joinReport{Home: dir, Peer: j.Self, Master: j.Master}
 	next := "# start the witness"
 	lacksPort := false

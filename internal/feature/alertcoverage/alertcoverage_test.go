@@ -328,7 +328,8 @@ func TestMaster_RecordsAsOldAsTheBackup(t *testing.T) {
 
 func TestRecords_AreBounded(t *testing.T) {
 	all := records{}
-	for node := range maxFormer + 30 {
+	const kept = maxFormerPeriods / maxPeriods
+	for node := range kept + 30 {
 		r := &record{Seen: int64(node)}
 		for i := range int64(100) {
 			at := int64(node)*100 + i + 1
@@ -338,7 +339,7 @@ func TestRecords_AreBounded(t *testing.T) {
 	}
 	(&Master{records: all}).limitFormer(nil)
 	p := all[otherNodes].periods(otherNodes)
-	if len(all) != maxFormer+1 || len(all[otherNodes].Losses) != maxFiles || len(p) != maxPeriods {
+	if len(all) != kept+1 || len(all[otherNodes].Losses) != maxFiles || len(p) != maxPeriods {
 		t.Fatalf("%d records, %d losses, %d periods", len(all), len(all[otherNodes].Losses), len(p))
 	}
 	if last := p[len(p)-1]; p[0].From.UnixMilli() != 1 || last.Until.UnixMilli() != 3000 || last.Accepted {

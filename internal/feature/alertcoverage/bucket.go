@@ -36,7 +36,8 @@ type verdict struct {
 	due   time.Time
 	pause time.Duration
 
-	isProven bool // a check has succeeded
+	isProven   bool      // a check has succeeded
+	wholeSince time.Time // since when this master knows that the bucket has all of the loss
 }
 
 // lossIn is a loss, and the bucket that may have its alerts.
@@ -269,8 +270,10 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 	case saved >= in.Until:
 		v.saved = saved
 		v.pause = rechecks.Max
+		v.wholeSince = cmp.Or(v.wholeSince, time.Now())
 	default:
 		v.saved = saved
+		v.wholeSince = time.Time{}
 	}
 	v.isProven = v.isProven || err == nil
 	v.due = time.Now().Add(v.pause)

@@ -62,6 +62,9 @@ type report struct {
 
 	Spool spoolState `json:"spool,omitzero"`
 
+	// IsFinal says that the node will write no further alert.
+	IsFinal bool `json:"final,omitempty"`
+
 	// Pruned is the day of the last file that was deleted on purpose. Later files of that day may be left.
 	Pruned int `json:"pruned,omitempty"`
 
@@ -133,6 +136,7 @@ type Catalogue struct {
 	older   lastDigest
 	files   map[dayfile.ID]shelved
 	restore *Restore // may be nil
+	isFinal bool     // see Seal
 }
 
 // shelved is the result of reading a file. Key is 0 if it has no readable record.
@@ -194,6 +198,7 @@ func (c *Catalogue) answer(ctx context.Context, q question) (r report, err error
 	r.Pruned = c.dir.Pruned().File.Day // after the listing, because it is written before a file goes
 	r.Restore = c.restore
 	r.Spool = c.Spool.state()
+	r.IsFinal = c.isFinal
 	return r, nil
 }
 

@@ -127,7 +127,10 @@ func (m *Master) publish(all records) {
 // Remark returns a sentence about the open gaps of nodes that have left, or "". These are no
 // problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
-	rest, _ := m.unsaved(m.current())
+	rest, isChecked := m.unsaved(m.current())
+	if !isChecked { // the bucket probably has them
+		return ""
+	}
 	return m.describeOpen(rest, alertsearch.Left)
 }
 

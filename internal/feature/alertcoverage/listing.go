@@ -15,7 +15,7 @@ func (c *Catalogue) UseNotifier(n *filewatch.Notifier) { c.watch = n.Watch() }
 
 // relist updates s.ids, and forgets the files that have gone. The caller holds s.mu.
 func (c *Catalogue) relist() error {
-	if !c.watch.IsDue() {
+	if !c.watch.IsDue() && !c.isFinal {
 		return nil
 	}
 	listing, err := c.dir.List()

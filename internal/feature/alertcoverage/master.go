@@ -32,10 +32,6 @@ const (
 
 	// introductionTime is how long a new worker usually takes to name its features.
 	introductionTime = 100 * time.Millisecond
-
-	// The losses of more than maxFormer nodes that have left are joined under the name otherNodes.
-	maxFormer  = 64
-	otherNodes = "(other nodes)"
 )
 
 // MasterConfig configures a Master.
@@ -149,7 +145,8 @@ func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 		<-m.searches
 	default: // the other rounds keep the records fresh
 	}
-	return alertsearch.Coverage{Losses: m.current().periods(), Caveat: m.caveat(ctx)}
+	all := m.current()
+	return alertsearch.Coverage{Losses: all.periods(), Caveat: m.caveat(ctx), ArchivesCaveat: all.archivesCaveat()}
 }
 
 func (m *Master) caveat(ctx context.Context) alertsearch.Caveat {
@@ -260,33 +257,9 @@ func (m *Master) followRoster() {
 		}
 		m.records[node] = r.retained(keepDays, func(l loss) bool { return m.mayExpire(node, l) })
 	}
+	m.dropUploaded()
 	m.limitFormer(expected)
 	maps.DeleteFunc(m.digests, func(node string, _ *lastDigest) bool { return !expected[node] })
-}
-
-// limitFormer deletes the records of former nodes without losses, and joins the oldest of the
-// others if there are too many. The caller holds m.mu.
-func (m *Master) limitFormer(expected map[string]bool) {
-	all := m.records
-	var former []string
-	for node, r := range all {
-		switch {
-		case expected[node]:
-		case len(r.Losses) == 0:
-			delete(all, node)
-		case node != otherNodes:
-			former = append(former, node)
-		}
-	}
-	slices.SortFunc(former, func(a, b string) int { return cmp.Compare(all[a].Seen, all[b].Seen) })
-	for _, node := range former[:max(len(former)-maxFormer, 0)] {
-		joined := cmp.Or(all[otherNodes], &record{facts: facts{HasLeft: true}}).clone()
-		rest, _ := m.unsavedOf(node, all[node])
-		joined.Losses = append(joined.Losses, rest.Losses...)
-		joined.tidy()
-		all[otherNodes] = joined
-		delete(all, node)
-	}
 }
 
 // check updates the record of one node, and ends the losses whose files this node has.

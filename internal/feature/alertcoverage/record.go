@@ -27,6 +27,10 @@ type facts struct {
 	Stopped  int64 `json:"stopped,omitempty"` // set if the node has announced a stop since Seen
 	KeepDays int   `json:"keep_days,omitempty"`
 	HasLeft  bool  `json:"has_left,omitempty"`
+	IsFinal  bool  `json:"final,omitempty"` // as in the last report
+
+	// Uploaded spans the losses that were dropped because the bucket has them. Only otherNodes has it.
+	Uploaded span `json:"uploaded,omitzero"`
 
 	Spool spoolState `json:"spool,omitzero"`
 }
@@ -44,6 +48,8 @@ type loss struct {
 	Started int64 `json:"started,omitempty"`
 	// IsGuess is set if the node had no alerts at its last report, and has left without another.
 	IsGuess bool `json:"is_guess,omitempty"`
+	// IsUploaded marks the loss that stands for facts.Uploaded while the cluster has no bucket.
+	IsUploaded bool `json:"is_uploaded,omitempty"`
 }
 
 // splitAccepted returns the losses in parts that are wholly accepted or wholly open, sorted by From.
@@ -129,7 +135,7 @@ func (r *record) updated(n *findings) *record {
 		}
 	}
 
-	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays, Spool: n.Spool}
+	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays, Spool: n.Spool, IsFinal: n.IsFinal}
 	next.Seen = n.Now
 	next.Files = slices.Clone(n.Files)
 	for i, f := range next.Files {
@@ -181,12 +187,12 @@ func (r *record) endOfLoss(n *findings) int64 {
 	return end
 }
 
-// lossOf returns the loss of one of r.Files. The newest file may have grown unseen, until the node
-// stopped or else until end.
+// lossOf returns the loss of one of r.Files. The newest file may have grown unseen after a report that
+// wasn't final, until the node stopped or else until end.
 func (r *record) lossOf(i int, cause alertsearch.Cause, end int64) loss {
 	f := r.Files[i]
 	l := loss{File: f, From: min(f.First, f.Last.Time), Until: max(f.First, f.Last.Time), Cause: cause}
-	if i == len(r.Files)-1 {
+	if i == len(r.Files)-1 && !r.IsFinal {
 		l.Until = max(l.Until, cmp.Or(r.Stopped, end))
 		l.Started = r.Started
 	}
@@ -202,7 +208,7 @@ func (r *record) left(now int64) *record {
 	switch {
 	case r.Seen == 0:
 		next.Losses = append(next.Losses, loss{Until: cmp.Or(r.Stopped, now), Cause: alertsearch.Left})
-	case len(r.Files) == 0 && r.Stopped == 0:
+	case len(r.Files) == 0 && r.Stopped == 0 && !r.IsFinal:
 		next.Losses = append(next.Losses, loss{
 			From:    min(r.waitingSince(), now),
 			Until:   now,
@@ -240,10 +246,12 @@ func (r *record) without(isOver func(loss) bool) *record {
 
 // retained returns the record without the losses that a retention would have deleted by now.
 func (r *record) retained(keepDays int, mayExpire func(loss) bool) *record {
-	first := horizon(keepDays)
-	return r.without(func(l loss) bool {
-		return dayfile.DayOf(time.UnixMilli(l.Until)) < first && mayExpire(l)
-	})
+	return r.without(func(l loss) bool { return isExpired(l.Until, keepDays) && mayExpire(l) })
+}
+
+// isExpired reports whether a retention would have deleted the alerts of a time by now.
+func isExpired(ms int64, keepDays int) bool {
+	return dayfile.DayOf(time.UnixMilli(ms)) < horizon(keepDays)
 }
 
 // tidy sorts the losses, and joins the oldest ones if there are too many.

@@ -52,6 +52,8 @@ type Config struct {
 	Self     string // the master's name
 	Cluster  Cluster
 	Grace    time.Duration // time allowed for workers to connect to a new master
+	// Former returns the nodes that are gone for good, whose servers needn't wait. It may be nil.
+	Former func() map[string]bool
 
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)  // may be nil
 	Lookup  func(ctx context.Context, network, host string) ([]netip.Addr, error) // may be nil
@@ -188,6 +190,9 @@ func (h *Helper) round(ctx context.Context, first bool, seen *Status) error {
 	nodes, looping, unserved := h.avoidSelf(ctx, p, nodes, port)
 	ch := planServers(nodes, slices.DeleteFunc(slices.Clone(p.servers), func(s Server) bool { return slices.Contains(looping, s.Name) }), h.Settings)
 	ch.remove = append(ch.remove, looping...)
+	if h.Former != nil {
+		ch.removeFormer(nodes, p.servers, h.Former())
+	}
 	if looping != nil {
 		h.Log.Warn("Removing servers that are HAProxy itself.", "servers", logging.Cut(strings.Join(looping, " ")))
 	}

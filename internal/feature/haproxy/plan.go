@@ -37,6 +37,16 @@ func planServers(nodes []Node, servers []Server, set *config.HAProxy) (ch change
 	return ch
 }
 
+// removeFormer also removes the servers of former nodes.
+func (ch *change) removeFormer(nodes []Node, servers []Server, former map[string]bool) {
+	for _, s := range servers {
+		hasNode := slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == s.Name })
+		if former[s.Name] && !hasNode && !slices.Contains(ch.remove, s.Name) {
+			ch.remove = append(ch.remove, s.Name)
+		}
+	}
+}
+
 func sameHost(a, b string) bool {
 	a, b = strings.Trim(a, "[]"), strings.Trim(b, "[]")
 	x, errX := netip.ParseAddr(a)

@@ -80,3 +80,12 @@ func TestPlanMigration(t *testing.T) {
 		}
 	}
 }
+
+func TestChange_RemovesFormerNodesAtOnce(t *testing.T) {
+	var ch change
+	servers := []Server{{Name: "left"}, {Name: "back"}, {Name: "absent"}}
+	ch.removeFormer([]Node{{Name: "back"}}, servers, map[string]bool{"left": true, "back": true})
+	if got := fmt.Sprint(ch.remove); got != "[left]" {
+		t.Errorf("removed %s", got)
+	}
+}

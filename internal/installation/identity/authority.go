@@ -17,6 +17,9 @@ const maxAuthorities = 8
 // backdate lets tools that check dates accept a new certificate although their clock is slow.
 const backdate = time.Hour
 
+// ephemeralMark is the organisation in the certificate of an ephemeral worker.
+const ephemeralMark = "ephemeral"
+
 var noExpiry = time.Date(9999, time.December, 31, 23, 59, 59, 0, time.UTC)
 
 // Authority is a cluster's certificate authority. Its JSON holds its private key.
@@ -88,11 +91,22 @@ func (a *Authority) Fingerprint() Fingerprint {
 
 // Issue returns a certificate in DER for a node's public key.
 func (a *Authority) Issue(name string, role Role, key ed25519.PublicKey, expires time.Time) ([]byte, error) {
+	return a.sign(nodeTemplate(name, role, expires), key)
+}
+
+// IssueEphemeral is like Issue, for an ephemeral worker.
+func (a *Authority) IssueEphemeral(name string, key ed25519.PublicKey, expires time.Time) ([]byte, error) {
+	template := nodeTemplate(name, Worker, expires)
+	template.Subject.Organization = []string{ephemeralMark}
+	return a.sign(template, key)
+}
+
+func (a *Authority) sign(template *x509.Certificate, key ed25519.PublicKey) ([]byte, error) {
 	parent, signer, err := a.signer()
 	if err != nil {
 		return nil, err
 	}
-	return x509.CreateCertificate(rand.Reader, nodeTemplate(name, role, expires), parent, key, signer)
+	return x509.CreateCertificate(rand.Reader, template, parent, key, signer)
 }
 
 func nodeTemplate(name string, role Role, expires time.Time) *x509.Certificate {

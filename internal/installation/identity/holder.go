@@ -47,6 +47,10 @@ type Identity struct {
 	// Listen and Metrics are the HOST:PORT of a witness's two ports.
 	Listen  string `json:"listen,omitempty"`
 	Metrics string `json:"metrics,omitempty"`
+	// Token is the token with which an ephemeral worker joins again, unless its invitation is standing.
+	Token string `json:"token,omitempty"`
+	// HasLeft is set once an ephemeral worker has finished its work. It never uses this key again.
+	HasLeft bool `json:"left,omitempty"`
 }
 
 // New returns an identity with a new key, and without credentials.
@@ -91,6 +95,13 @@ func (i Identity) parse() (*parsed, error) {
 func Exists(dir string) bool {
 	_, err := os.Lstat(filepath.Join(dir, Path))
 	return err == nil
+}
+
+// HasLeft reports whether the home dir is that of an ephemeral worker that has left its cluster.
+func HasLeft(dir string) bool {
+	h, _ := Open(dir) // the node reports a damaged identity
+	own, _ := h.Identity()
+	return own.HasLeft
 }
 
 // Holder holds a node's identity. A running node can gain one, and its credentials change
@@ -168,6 +179,9 @@ func (h *Holder) Changed() <-chan struct{} {
 func (h *Holder) Save(i Identity) error {
 	h.saving.Lock()
 	defer h.saving.Unlock()
+	if old := h.load(); old != nil && old.HasLeft && bytes.Equal(old.Seed, i.Seed) { // a renewal has crossed the leaving
+		i.HasLeft = true
+	}
 	next, err := i.parse()
 	if err != nil {
 		return fmt.Errorf("the new identity is invalid: %w", err)

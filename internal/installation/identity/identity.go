@@ -51,6 +51,8 @@ type Peer struct {
 	Role    Role        `json:"role"`
 	Key     Fingerprint `json:"key"`
 	Expires time.Time   `json:"expires"`
+	// Ephemeral marks a plain worker that leaves the cluster when it stops.
+	Ephemeral bool `json:"ephemeral,omitempty"`
 	// Public is the key itself. It is zero unless PeerOf has found an Ed25519 key.
 	Public [ed25519.PublicKeySize]byte `json:"-"`
 }
@@ -64,6 +66,7 @@ func PeerOf(c *x509.Certificate) Peer {
 	if units := c.Subject.OrganizationalUnit; len(units) == 1 && Role(units[0]).Votes() {
 		p.Role = Role(units[0])
 	}
+	p.Ephemeral = p.Role == Worker && slices.Contains(c.Subject.Organization, ephemeralMark)
 	return p
 }
 

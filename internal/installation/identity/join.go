@@ -84,6 +84,12 @@ var errRetry = errors.New("the cluster may have no master at the moment")
 // standby begins the election.
 var errPortClosed = errors.New("check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master")
 
+// errUnreachable begins the error of a join that has reached no master.
+var errUnreachable = errors.New("can't reach the master")
+
+// IsTemporary reports whether an error of Join means that no master has answered.
+func IsTemporary(err error) bool { return errors.Is(err, errUnreachable) || errors.Is(err, errRetry) }
+
 // Join asks the token's cluster for an identity, and passes it to save. The caller sets only
 // q.Name, q.Again and q.Holds. The private key never leaves this process. If save fails, or the process
 // ends first, the same token and name can join again. Errors name their cause and the remedy.
@@ -132,6 +138,9 @@ func joinOnce(ctx context.Context, t Token, q JoinRequest, own Identity, setting
 	valid, err := own.parse()
 	if err != nil {
 		return fmt.Errorf("the master's answer is invalid: %w", err)
+	}
+	if valid.self.Ephemeral && t.ServerName == "" {
+		own.Token = t.Reveal()
 	}
 	if err := save(Joined{Identity: own, Self: valid.self, Via: via, Master: reply.Master, Settings: reply.Settings}); err != nil {
 		return err
@@ -197,15 +206,15 @@ func unreachable(addresses []string, failures []error, standing bool) error {
 		}
 		causes[i] = addresses[i] + ": " + err.Error()
 	}
-	text := "can't reach the master (" + strings.Join(causes, "; ") + ")"
+	err := fmt.Errorf("%w (%s)", errUnreachable, strings.Join(causes, "; "))
 	if standing {
-		return errors.New(text)
+		return err
 	}
 	if closed {
-		return fmt.Errorf("%s; %w, or it isn't the token's cluster; see 'testudo ctl masters' there", text, errRetry)
+		return fmt.Errorf("%w; %w, or it isn't the token's cluster; see 'testudo ctl masters' there", err, errRetry)
 	}
 	if errors.Is(errors.Join(failures...), syscall.ECONNREFUSED) {
-		return fmt.Errorf("%s; %w", text, errPortClosed)
+		return fmt.Errorf("%w; %w", err, errPortClosed)
 	}
-	return errors.New(text + "; " + errPortClosed.Error())
+	return fmt.Errorf("%w; %s", err, errPortClosed.Error())
 }

@@ -213,11 +213,12 @@ var table = map[string]row{
 	}),
 	authority.Command.Name: typed(authority.Command, "", func(r authority.Request) rule {
 		return map[string]rule{
-			authority.OpList:    read(nodes),
-			authority.OpInvite:  change(access("Invite nodes"), admin),
-			authority.OpRevoke:  change(access("Revoke invitation"), admin),
-			authority.OpRotate:  change(access("Rotate certificate authority"), admin),
-			authority.OpMigrate: change(access("Migrate nodes to identities"), admin),
+			authority.OpList:            read(nodes),
+			authority.OpInvite:          change(access("Invite nodes"), admin),
+			authority.OpInviteEphemeral: change(access("Invite nodes"), admin),
+			authority.OpRevoke:          change(access("Revoke invitation"), admin),
+			authority.OpRotate:          change(access("Rotate certificate authority"), admin),
+			authority.OpMigrate:         change(access("Migrate nodes to identities"), admin),
 		}[r.Op]
 	}),
 	feedsync.Command.Name: typed(feedsync.Command, "data", func(r feedsync.Request) rule {

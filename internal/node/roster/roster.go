@@ -1,6 +1,6 @@
 // Package roster remembers the nodes of a cluster across restarts and changes of the master, so
 // that a master can report workers that don't reconnect. A worker stays on the roster until an
-// operator removes it.
+// operator removes it, or it leaves as an ephemeral worker.
 package roster
 
 import (
@@ -23,7 +23,6 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
-	"testudo/internal/platform/logging"
 )
 
 // Roster is the list of nodes in one node's database of file states.
@@ -39,6 +38,9 @@ type Roster struct {
 type Sources struct {
 	Members    func() []replica.Member // the current members of the election
 	Registered []string                // the nodes that earlier masters have admitted, and none has forgotten
+	// Former has the nodes that are gone for good. They are still stored after a restore, or after a
+	// crash in the middle of their removal.
+	Former map[string]bool
 }
 
 // Expect tells a new master which nodes to expect, and returns the value of fanout.Cluster.Expected.
@@ -63,6 +65,13 @@ func (r Roster) earlierWorkers(ctx context.Context, from Sources) []member.Depar
 	if err != nil {
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
 	}
+	stored = slices.DeleteFunc(stored, func(s filestate.NodeState) bool {
+		isFormer := from.Former[s.Node] && s.Node != r.Self
+		if isFormer {
+			r.States.Forget(s.Node)
+		}
+		return isFormer
+	})
 	add := func(name, address string) {
 		isThisWorker := func(s filestate.NodeState) bool { return s.Node == name && s.Role == string(config.Worker) }
 		if !slices.ContainsFunc(stored, isThisWorker) {
@@ -90,7 +99,7 @@ func (r Roster) earlierWorkers(ctx context.Context, from Sources) []member.Depar
 	return workers
 }
 
-// ForgetOthers deletes a worker's stored file states of all other nodes. They are
+// ForgetOthers deletes a worker's stored file states and directories of all other nodes. They are
 // left over from a time when this node was the master or had another name, and nothing
 // would ever update them.
 func (r Roster) ForgetOthers(ctx context.Context) {
@@ -99,8 +108,17 @@ func (r Roster) ForgetOthers(ctx context.Context) {
 	for _, s := range stored {
 		if s.Node != r.Self {
 			r.States.Forget(s.Node)
+			_ = r.removeDir(s.Node) // the next start empties queue/cluster
 		}
 	}
+}
+
+// removeDir deletes a node's directory in queue/cluster.
+func (r Roster) removeDir(name string) error {
+	if isSafe := member.CheckName(name) == nil; !isSafe { // a rejected node's name may be any text
+		return nil
+	}
+	return r.Home.RemoveAll(path.Join(layout.ClusterDir, name))
 }
 
 // Nodes returns the nodes recorded in the file state database.
@@ -126,10 +144,8 @@ func (r Roster) Forget(ctx context.Context, master *member.Master, files *filesy
 		if !known {
 			return errUnknownNode
 		}
-		if member.CheckName(name) == nil { // a rejected node's name may be any text, and so unsafe as a path
-			if err := r.Home.RemoveAll(path.Join(layout.ClusterDir, name)); err != nil {
-				return err
-			}
+		if err := r.removeDir(name); err != nil {
+			return err
 		}
 		files.Forget(name)
 		r.States.Forget(name)
@@ -146,7 +162,6 @@ func (r Roster) Forget(ctx context.Context, master *member.Master, files *filesy
 	case err != nil:
 		return "", fmt.Errorf("forget node: %w", err)
 	}
-	r.Log.Info("Forgot node " + logging.Quote(name) + " at an operator's request.")
 	return health.Forgotten, nil
 }
 

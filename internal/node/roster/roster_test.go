@@ -28,7 +28,7 @@ func TestExpect(t *testing.T) {
 	}
 	defer r.States.Close()
 	checked := time.Unix(2000, 0)
-	for name, role := range map[string]string{"former": "master", "promoted": "worker", "w1": "worker"} {
+	for name, role := range map[string]string{"former": "master", "promoted": "worker", "w1": "worker", "z": "worker"} {
 		r.States.SetNode(filestate.NodeState{Node: name, Role: role, ConnectedSince: time.Unix(1000, 0), LastCheck: checked, InStepSince: checked})
 	}
 	if err := r.States.Flush(t.Context()); err != nil {
@@ -40,6 +40,7 @@ func TestExpect(t *testing.T) {
 	cluster.Expected = r.Expect(t.Context(), master, Sources{
 		Members:    func() []replica.Member { return members },
 		Registered: []string{"promoted", "w1", "w2", "w3"},
+		Former:     map[string]bool{"z": true},
 	})
 	members = append(members, replica.Member{Name: "later"})
 	if names := cluster.Names(); !slices.Equal(names, []string{"promoted", "later", "w1", "w2", "w3"}) {
@@ -51,7 +52,7 @@ func TestExpect(t *testing.T) {
 	if err := r.States.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if stored, err := r.Nodes(t.Context()); err != nil || !stored[2].InStepSince.IsZero() {
+	if stored, err := r.Nodes(t.Context()); err != nil || len(stored) != 5 || !stored[2].InStepSince.IsZero() {
 		t.Errorf("stored: %+v, %v", stored, err)
 	}
 }

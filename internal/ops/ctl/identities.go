@@ -32,13 +32,14 @@ func (c *Client) Identities(ctx context.Context, request authority.Request) (rep
 func InvitationsTable(list []authority.Invitation, now time.Time, width int) string {
 	rows := make([][]string, len(list))
 	for i, v := range list {
-		rows[i] = []string{
-			v.ID,
-			string(v.Role),
-			expiry(now, v.Expires),
-			strconv.Itoa(v.Uses - len(v.UsedBy)),
-			cmp.Or(strings.Join(v.UsedBy, ", "), "-"),
+		left, usedBy := strconv.Itoa(v.Left()), cmp.Or(strings.Join(v.UsedBy, ", "), "-")
+		if v.Uses == authority.Unlimited {
+			left = "any"
 		}
+		if v.Earlier > 0 {
+			usedBy += fmt.Sprintf(" and %d earlier", v.Earlier)
+		}
+		rows[i] = []string{v.ID, roleText(string(v.Role), v.Ephemeral), expiry(now, v.Expires), left, usedBy}
 	}
 	return terminal.Table([]terminal.Column{
 		{Title: "id"},
@@ -62,7 +63,7 @@ func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
 		} else if !n.Current {
 			state += ", lacks its newest certificate"
 		}
-		rows[i] = []string{n.Name, string(n.Role), expiry(now, n.Expires), state}
+		rows[i] = []string{n.Name, roleText(string(n.Role), n.Ephemeral), expiry(now, n.Expires), state}
 	}
 	return terminal.Table([]terminal.Column{
 		{Title: "node"},
@@ -70,6 +71,14 @@ func IdentitiesTable(nodes []authority.Node, now time.Time, width int) string {
 		{Title: "certificate expires"},
 		{Title: "state"},
 	}, rows, width)
+}
+
+// roleText returns the name of a role for a table.
+func roleText(role string, isEphemeral bool) string {
+	if isEphemeral {
+		return role + " (ephemeral)"
+	}
+	return role
 }
 
 func expiry(now, t time.Time) string {

@@ -29,6 +29,8 @@ type Node struct {
 
 	Agents  *int `json:"agents,omitempty"` // connected agents; nil if the node doesn't tell
 	Drained bool `json:"drained,omitempty"`
+
+	Ephemeral bool `json:"ephemeral,omitempty"`
 }
 
 // WithLoads adds to each node what report knows about its agents.
@@ -45,14 +47,16 @@ func WithLoads(nodes []Node, report balance.Report) []Node {
 // leaves Auth empty unless the cluster has identities.
 func WithReports(nodes []nodeinfo.Node, reports []health.Report) []Node {
 	auth, list := map[string]health.Auth{}, make([]Node, len(nodes))
+	isEphemeral := map[string]bool{}
 	for _, r := range reports {
 		auth[r.Node] = cmp.Or(auth[r.Node], r.Auth)
+		isEphemeral[r.Node] = isEphemeral[r.Node] || r.Ephemeral
 	}
 	if !slices.Contains(slices.Collect(maps.Values(auth)), health.ByIdentity) {
 		clear(auth)
 	}
 	for i, n := range nodes {
-		list[i] = Node{Node: n, Auth: auth[n.Name]}
+		list[i] = Node{Node: n, Auth: auth[n.Name], Ephemeral: isEphemeral[n.Name]}
 	}
 	return list
 }
@@ -65,7 +69,7 @@ func WithStates(nodes []Node, report noderestart.Report) []Node {
 		if !ok || s.Run == "" {
 			continue
 		}
-		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Unapplied, s.Behind, n.Agents, n.Drained}
+		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Unapplied, s.Behind, n.Agents, n.Drained, n.Ephemeral}
 		switch {
 		case s.Failure != "" || len(s.Unapplied) > 0:
 			rows[i].Settings = "failed"
@@ -111,7 +115,7 @@ func NodesTable(nodes []Node, width int) string {
 	columns := []terminal.Column{{Title: "node"}, {Title: "role"}, {Title: "address"}, {Title: "version"}}
 	rows := make([][]string, len(nodes))
 	for i, n := range nodes {
-		rows[i] = []string{n.Name, n.Type, n.Address, n.Version}
+		rows[i] = []string{n.Name, roleText(n.Type, n.Ephemeral), n.Address, n.Version}
 	}
 	addColumn := func(title string, value func(Node) string) {
 		columns = append(columns, terminal.Column{Title: title})

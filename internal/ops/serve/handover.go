@@ -39,12 +39,13 @@ func (r *runner) inherit() (err error) {
 	return err
 }
 
-// prepareStop makes the sockets of a running node outlive it, if a restart follows. process has ended
-// if the process must exit.
+// prepareStop makes the sockets of a running node outlive it, if a restart follows. Otherwise an
+// ephemeral worker leaves. process has ended if the process must exit.
 func (r *runner) prepareStop(process context.Context, built node.Node) {
 	ctx := context.WithoutCancel(process)
 	cfg := built.Config()
 	if r.findSuccessor(process, cfg) == handover.Nothing {
+		built.Leave()
 		return
 	}
 	built.LeaveBalancers(ctx, func() bool { return othersTakeAgents(ctx, cfg) })
@@ -52,7 +53,9 @@ func (r *runner) prepareStop(process context.Context, built node.Node) {
 	if scope == handover.Connections && !keepsAgentPort(cfg) {
 		scope = handover.Ports
 	}
-	if scope != handover.Nothing {
+	if scope == handover.Nothing {
+		built.Leave()
+	} else {
 		r.sockets.Keep(scope)
 	}
 }

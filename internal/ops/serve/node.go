@@ -46,6 +46,8 @@ type Node struct {
 	Mounted     mounted.Dirs
 	Standing    []*identity.Standing
 	Console     Console
+
+	EphemeralWorkers bool // see node.Options
 }
 
 // Console is the command that has started a node.
@@ -251,6 +253,8 @@ func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
 		SetLogLevel: r.setLogLevel,
 		Mounted:     r.Mounted,
 		Standing:    r.Standing,
+
+		EphemeralWorkers: r.EphemeralWorkers,
 	}
 	dir := r.Config.Home
 	o.Doctor = func(ctx context.Context, q remotectl.DoctorQuery) any {

@@ -40,12 +40,15 @@ type Peer struct {
 	Hosts   []string // the names of all master-eligible nodes
 	Mounted mounted.Dirs
 
+	EphemeralWorkers bool // only a master-eligible node may ask for that
+
 	Notice func(line string)   // receives news for the operator
 	Joined func(*Joined) error // called when the node has got an identity
 
 	address     string   // its own entry of Hosts; empty for a plain worker
 	others      []string // HOST:PORT of the other entries
 	isFirst     bool
+	hasLeft     bool                 // the home is that of an ephemeral worker that has left
 	invitations []*identity.Standing // its own first
 }
 
@@ -62,12 +65,16 @@ func (p *Peer) Prepare(ctx context.Context) (_ []*identity.Standing, err error) 
 			p.others = append(p.others, net.JoinHostPort(host, strconv.Itoa(localnode.DefaultClusterPort)))
 		}
 	}
+	if p.EphemeralWorkers && role == identity.Worker {
+		return nil, OptionError("--ephemeral-workers is for the master-eligible nodes, because the master decides who is ephemeral")
+	}
 	if p.invitations, err = p.Mounted.Invitations(role); err != nil {
 		return nil, err
 	}
-	if identity.Exists(p.Dir) {
+	p.hasLeft = identity.HasLeft(p.Dir)
+	if identity.Exists(p.Dir) && !p.hasLeft {
 		p.renewIdentity(ctx)
-	} else if p.needsHome() {
+	} else if p.hasLeft || p.needsHome() {
 		if err := p.joinOrFound(ctx); err != nil {
 			return nil, err
 		}
@@ -106,7 +113,7 @@ func (p *Peer) joinOrFound(ctx context.Context) error {
 	}
 	for reported := ""; ; {
 		leading, unjoined, states := p.survey(ctx)
-		if p.isFirst && unjoined == len(p.others) {
+		if p.isFirst && !p.hasLeft && unjoined == len(p.others) {
 			return p.Found(ctx)
 		}
 		if len(leading) > 0 {
@@ -198,7 +205,7 @@ func (p *Peer) seedSettings() error {
 
 // join joins through one of the leading peers. holds is the key of the home's identity, if any.
 func (p *Peer) join(ctx context.Context, leading []string, holds identity.Fingerprint) error {
-	o := Join{Name: p.name(), Logs: true, Address: p.address, Again: holds != "", holds: holds}
+	o := Join{Name: p.name(), Logs: true, Address: p.address, Again: holds != "" || p.hasLeft, holds: holds}
 	o.Enrol = defaultEnrolPort
 	if !o.Again {
 		o.Port = localnode.DefaultClusterPort

@@ -12,8 +12,9 @@ const (
 	nodeName  = "cluster.node"
 )
 
-// maxIndexedNodes bounds the present and former nodes whose alerts are found in the indexer.
-const maxIndexedNodes = 1000
+// maxIndexedNodes bounds the present and former nodes whose alerts are found in the indexer. It is
+// well below the 65,535 buckets that OpenSearch allows in an answer.
+const maxIndexedNodes = 30_000
 
 // nodeRanges holds the time range of each node's documents in the indexer, for all queries and users.
 type nodeRanges struct {

@@ -171,6 +171,9 @@ func (r *round) askFirst(ctx context.Context) bool {
 	since, until := r.bounds()
 	r.Lost = lossesIn(known.Losses, r.Text, since, until)
 	r.caveats = known.Caveat.notes(since)
+	if r.Archives {
+		r.caveats = append(r.caveats, known.ArchivesCaveat.notes(since)...)
+	}
 	first, last := since, r.Now
 	if r.Bars > 0 || r.Groups > 0 {
 		if !until.IsZero() {

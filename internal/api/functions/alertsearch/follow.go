@@ -21,7 +21,11 @@ import (
 	"testudo/internal/platform/blockgzip"
 )
 
-const maxFollowCursor = 256 << 10
+const (
+	maxFollowCursor = 256 << 10
+	// maxFormerPlaces bounds the places that a cursor keeps for nodes that have left, and may come back.
+	maxFormerPlaces = 256
+)
 
 // followCursor is the content of Feed.Cursor. It holds places in the files instead of a time,
 // because alerts that have waited are written after newer ones.
@@ -29,11 +33,13 @@ type followCursor struct {
 	Start time.Time              `json:"s"` // where a node begins that hasn't answered yet
 	Nodes map[string]followPlace `json:"n"`
 	Away  map[string]time.Time   `json:"a,omitempty"` // since when each failing node hasn't answered
+	Asked time.Time              `json:"t,omitzero"`  // when the nodes were last asked
 
 	HasFormers bool `json:"f,omitempty"` // an earlier Feed had formersNote
 }
 
-// missed notes which nodes fail now, and returns the losses that others have had while they were failing.
+// missed notes which nodes fail now, and returns the losses that others have had while they were failing,
+// or by leaving since they were last asked.
 func (c *followCursor) missed(losses []Loss, gaps []Gap) []Loss {
 	before := c.Away
 	c.Away = map[string]time.Time{}
@@ -47,8 +53,20 @@ func (c *followCursor) missed(losses []Loss, gaps []Gap) []Loss {
 	}
 	return slices.DeleteFunc(slices.Clone(losses), func(l Loss) bool {
 		since := cmp.Or(before[l.Node], before[""])
+		if l.Cause == Left {
+			since = cmp.Or(since, c.Asked)
+		}
 		return since.IsZero() || l.Until.Before(since)
 	})
+}
+
+// dropFormer forgets the places of the nodes that aren't listed, once there are too many.
+func (c *followCursor) dropFormer(nodes []Node) {
+	if len(c.Nodes) > len(nodes)+maxFormerPlaces {
+		maps.DeleteFunc(c.Nodes, func(name string, _ followPlace) bool {
+			return !slices.ContainsFunc(nodes, func(n Node) bool { return n.Name == name })
+		})
+	}
 }
 
 type followPlace struct {
@@ -94,6 +112,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 			return nil, ErrCursor
 		}
 	}
+	asked := time.Now()
 	known, unknown := c.listNodes(ctx, who)
 	nodes := known.Nodes
 	replies := make([]followReply, len(nodes))
@@ -117,9 +136,12 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	}
 	if unknown != nil {
 		feed.Gaps = append(feed.Gaps, Gap{Reason: unknown.Error()})
+	} else {
+		places.dropFormer(nodes)
 	}
 
 	missed := places.missed(known.Losses, feed.Gaps)
+	places.Asked = asked
 	if cursor != "" {
 		known.Losses = missed
 	}

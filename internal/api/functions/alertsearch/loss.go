@@ -33,6 +33,8 @@ type Loss struct {
 type Coverage struct {
 	Losses []Loss `json:"losses,omitempty"`
 	Caveat Caveat `json:"caveat,omitzero"`
+
+	ArchivesCaveat Caveat `json:"archives_caveat,omitzero"` // applies only to searches of the archives
 }
 
 // Caveat says why a list of losses may be incomplete. It is zero if the list is complete.

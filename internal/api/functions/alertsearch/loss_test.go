@@ -78,6 +78,28 @@ func TestFollow_ReportsEachLossOnce(t *testing.T) {
 	expect()
 }
 
+func TestFollow_ReportsANodeThatHasLeftBetweenTwoCalls(t *testing.T) {
+	w := newWorld(t, "master")
+	feed, err := w.Follow(t.Context(), admin, Query{}, "")
+	check.Must(t, err)
+	w.losses = []Loss{{Node: "earlier", Until: hoursAgo(1), Cause: Left}, {Node: "w", Until: time.Now(), Cause: Left}}
+	w.Cluster = NewCluster(w.cfg) // without the cached roster
+	feed, err = w.Follow(t.Context(), admin, Query{}, feed.Cursor)
+	check.Must(t, err)
+	wantGaps(t, &Result{Gaps: feed.Gaps}, "w: It has left")
+}
+
+func TestFollowCursor_IsBounded(t *testing.T) {
+	c := followCursor{Nodes: map[string]followPlace{"master": {}}}
+	for i := range 5 * 2190 {
+		c.Nodes[fmt.Sprint(i)] = followPlace{}
+		c.dropFormer([]Node{{Name: "master"}})
+	}
+	if _, ok := c.Nodes["master"]; !ok || len(c.Nodes) > 1+maxFormerPlaces {
+		t.Errorf("it has %d places; the master's: %v", len(c.Nodes), ok)
+	}
+}
+
 func TestSearch_IndexerFillsALoss(t *testing.T) {
 	for _, c := range []struct {
 		undelivered time.Duration // before the last alert that the master has seen

@@ -25,7 +25,13 @@ const (
 	OpRevoke  = "revoke"  // end the invitation ID
 	OpRotate  = "rotate"  // replace the certificate authority
 	OpMigrate = "migrate" // give an identity to each Testudo node that uses the shared key
+
+	// OpInviteEphemeral is like OpInvite, for ephemeral workers. A master of 0.4 would ignore a field.
+	OpInviteEphemeral = "invite-ephemeral"
 )
+
+// Unlimited is the number of uses of an invitation that any number of ephemeral workers can use.
+const Unlimited = 1_000_000_000
 
 // Request is an operator's command.
 type Request struct {
@@ -60,7 +66,13 @@ type Invitation struct {
 	Expires time.Time     `json:"expires"`
 	Uses    int           `json:"uses"`
 	UsedBy  []string      `json:"used_by,omitempty"`
+	// Earlier counts the ephemeral workers that have used it before those in UsedBy.
+	Earlier   int  `json:"earlier,omitempty"`
+	Ephemeral bool `json:"ephemeral,omitempty"`
 }
+
+// Left returns how many more nodes can join with the invitation.
+func (i Invitation) Left() int { return i.Uses - len(i.UsedBy) - i.Earlier }
 
 // Node describes a node with an identity.
 type Node struct {

@@ -18,6 +18,8 @@ const (
 	maxUses  = 1000
 	maxValid = 366 * 24 * time.Hour
 	idLength = 8
+
+	maxEphemeralValid = 10 * maxValid
 )
 
 // invite stores an invitation and returns its token.
@@ -25,12 +27,15 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 	token = identity.Token{Secret: identity.NewTokenSecret(), Role: i.Role, Cluster: m.cfg.Cluster, Addresses: addresses}
 	hash := hashOf(token.Secret)
 	i.ID, i.Created = hash[:idLength], time.Now().UTC()
+	if i.Ephemeral {
+		i.ID = ephemeralPrefix + i.ID
+	}
 	i.Expires = i.Created.Add(valid)
 	err = m.update(ctx, func(r *register) error {
 		if err := m.ensureAuthority(r); err != nil {
 			return err
 		}
-		r.prune(i.Created)
+		r.pruneInvitations(i.Created)
 		if len(r.invitations) >= maxInvitations {
 			return fmt.Errorf("the cluster has %d invitations that haven't expired; revoke some", maxInvitations)
 		}
@@ -44,15 +49,31 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 	return token, err
 }
 
-// runInvite runs OpInvite.
-func (m *Master) runInvite(ctx context.Context, q Request, report *Report) error {
+// checkLimits returns an error if a request's role, uses or time are out of range.
+func checkLimits(q Request) error {
+	uses, valid, validText := maxUses, maxValid, "a year"
+	if q.Op == OpInviteEphemeral {
+		uses, valid, validText = Unlimited, maxEphemeralValid, "ten years"
+	}
 	switch {
 	case q.Role != identity.Worker && !q.Role.Votes():
 		return fmt.Errorf("unknown role %s", logging.Quote(string(q.Role)))
-	case q.Uses < 1 || q.Uses > maxUses:
-		return fmt.Errorf("--uses must be between 1 and %d", maxUses)
-	case q.Valid <= 0 || q.Valid > maxValid:
-		return errors.New("--valid must be positive, and at most a year")
+	case q.Role.Votes() && q.Op == OpInviteEphemeral:
+		return errors.New("only plain workers can be ephemeral, because the election needs its members")
+	case q.Uses < 1 || q.Uses > uses:
+		return fmt.Errorf("--uses must be between 1 and %d", uses)
+	case q.Valid <= 0 || q.Valid > valid:
+		return errors.New("--valid must be positive, and at most " + validText)
+	}
+	return nil
+}
+
+// runInvite runs OpInvite and OpInviteEphemeral.
+func (m *Master) runInvite(ctx context.Context, q Request, report *Report) error {
+	if err := checkLimits(q); err != nil {
+		return err
+	}
+	switch {
 	case len(q.Addresses) > identity.MaxAddresses:
 		return fmt.Errorf("a token holds at most %d addresses", identity.MaxAddresses)
 	case len(m.membersWithoutIdentity(m.register())) > 0:
@@ -74,7 +95,7 @@ func (m *Master) runInvite(ctx context.Context, q Request, report *Report) error
 	if report.Addresses == nil {
 		report.Addresses = m.addresses()
 	}
-	i := &invitation{Invitation: Invitation{Role: q.Role, Uses: q.Uses}}
+	i := &invitation{Invitation: Invitation{Role: q.Role, Uses: q.Uses, Ephemeral: q.Op == OpInviteEphemeral}}
 	token, err := m.invite(ctx, i, q.Valid, report.Addresses)
 	if err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/logging"
 )
 
 const (
@@ -86,12 +87,12 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 	if err := m.vacate(ctx, i, q.Name); err != nil {
 		return nil, err
 	}
+	earlier := m.register().named(q.Name)
 	err = m.update(ctx, func(r *register) error {
 		if i, err = m.checkJoin(r, q); err != nil {
 			return err
 		}
-		r.prune(time.Now())
-		if len(r.nodes) >= maxNodes {
+		if r.isFull() {
 			return fmt.Errorf("the cluster has %d identities; forget the nodes that are gone, and run 'testudo ctl rotate authority'", maxNodes)
 		}
 		for _, other := range r.nodes {
@@ -101,7 +102,7 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 		}
 		i.Tries++
 		if !r.isRepeating(q.Name, i) {
-			i.UsedBy = append(i.UsedBy, q.Name)
+			i.use(q.Name)
 		}
 		n = &record{Peer: identity.Peer{Name: q.Name, Role: i.Role}, PublicKey: key, Invitation: i.ID, Candidate: i.Role.Votes() && i.For == ""}
 		n.Via, _ = config.MasterAddress(q.Via, m.cfg.Port) // a bad address only leaves it empty
@@ -109,6 +110,10 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 	})
 	if err != nil {
 		return nil, err
+	}
+	if earlier != nil && earlier.Obstacle != "" && !q.Again {
+		m.cfg.Log.Warn("A new " + q.Name + " replaces an ephemeral worker that couldn't leave, because " + logging.Printable(earlier.Obstacle) +
+			". What that one still had is only on its disk.")
 	}
 	reply.Credentials = m.register().root.credentials(n)
 	return n, nil
@@ -129,16 +134,17 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	case !now.Before(i.Expires):
 		return nil, fmt.Errorf("the token expired at %s; %s", formatTime(i.Expires), another)
 	}
-	if i.Tries >= i.Uses+maxRepeats || !r.isRepeating(q.Name, i) && len(i.UsedBy) >= i.Uses {
+	if i.Tries >= i.Uses+maxRepeats || !r.isRepeating(q.Name, i) && i.Left() <= 0 {
 		return nil, errors.New("the token has already been used as often as it allows; " + another)
 	}
 	if err := config.CheckWorkerName(q.Name); err != nil {
 		return nil, fmt.Errorf("%w; give another --name", err)
 	}
+	isSuccessor := i.Ephemeral && old != nil && r.isEphemeral(old) // the record of alerts shows what the earlier worker has lost
 	switch {
 	case q.Name == m.cfg.Name:
 		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)
-	case old != nil && old.Confirmed && !old.hasExpired(now),
+	case old != nil && old.Confirmed && !old.hasExpired(now) && !isSuccessor,
 		i.For == "" && slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }),
 		i.For == "" && old == nil && !q.Again && slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name }),
 		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):

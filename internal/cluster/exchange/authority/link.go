@@ -114,10 +114,13 @@ func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error
 	return m.update(ctx, func(r *register) error {
 		n := r.nodes[l.key]
 		if n == nil {
-			if len(r.nodes) >= maxNodes {
+			if r.isFull() {
 				return errors.New("the worker isn't in the register, which is full")
 			}
 			n = &record{Peer: identity.Peer{Name: peer.Name, Role: identity.Worker}, PublicKey: peer.Public[:]}
+			if peer.Ephemeral {
+				n.Invitation = ephemeralPrefix + "unknown"
+			}
 			l.session.Log().Warn(fmt.Sprintf("Registering an unknown key with a valid certificate as a plain worker. Unless the master was restored from a backup, "+
 				"a former voter has signed it: run 'testudo ctl rotate authority', and then 'testudo ctl forget %s'.", peer.Name))
 		}

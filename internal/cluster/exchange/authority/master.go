@@ -44,6 +44,8 @@ type MasterConfig struct {
 	// of the election.
 	Standing     []*identity.Standing
 	RemoveMember func(ctx context.Context, name string) error
+	// EphemeralWorkers makes the plain workers of a standing invitation ephemeral.
+	EphemeralWorkers bool
 	// Joined is called before a node gets its certificate, since it needn't confirm that. It may be nil.
 	Joined func(node identity.Peer, invitation, address string)
 
@@ -73,7 +75,7 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	m.current = decode(stored)
+	m.current = m.decode(stored)
 	if m.current.root == nil {
 		if cfg.Own.Has() {
 			cfg.Log.Warn("This master has an identity, but not the cluster's certificate authority, so it refuses joined nodes. Restore " +
@@ -88,6 +90,12 @@ func OpenMaster(ctx context.Context, cfg MasterConfig) (*Master, error) {
 		return nil, err
 	}
 	return m, nil // Run retries a failed renewal
+}
+
+func (m *Master) decode(stored ledger.Records) *register {
+	r := decode(stored)
+	r.standingIsEphemeral = m.cfg.EphemeralWorkers
+	return r
 }
 
 func (m *Master) register() *register {
@@ -105,7 +113,7 @@ func (m *Master) update(ctx context.Context, change func(*register) error) error
 	m.updating.Lock()
 	defer m.updating.Unlock()
 	stored := m.store.All()
-	r := decode(stored)
+	r := m.decode(stored)
 	if err := change(r); err != nil || r.root == nil {
 		return err
 	}
@@ -113,6 +121,7 @@ func (m *Master) update(ctx context.Context, change func(*register) error) error
 	if err != nil {
 		return err
 	}
+	r.pruneRevoked()
 	r.updateTrust()
 	if changes := r.changesFrom(stored); len(changes) > 0 {
 		if err := m.store.Commit(ctx, changes); err != nil {
@@ -201,7 +210,8 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 	}
 	n := r.nodes[peer.Key]
 	if n == nil { // the register is from a backup that is older than the node, or a former voter has signed the certificate
-		n = &record{Peer: *peer, Forgotten: r.hasJoined(peer.Name) || peer.Public == identity.Peer{}.Public}
+		mayBeRevoked := !r.horizon.IsZero() && !peer.Expires.After(r.horizon)
+		n = &record{Peer: *peer, Forgotten: mayBeRevoked || r.hasJoined(peer.Name) || peer.Public == identity.Peer{}.Public}
 		if n.Role == identity.Eligible {
 			n.Role = identity.Worker
 		}

@@ -22,7 +22,7 @@ func (m *Master) Handle(ctx context.Context, q Request) (_ Report, err error) {
 	report := Report{Master: m.cfg.Name}
 	switch q.Op {
 	case OpList:
-	case OpInvite:
+	case OpInvite, OpInviteEphemeral:
 		err = m.runInvite(ctx, q, &report)
 	case OpRevoke:
 		err = m.revokeInvitation(ctx, q.ID)

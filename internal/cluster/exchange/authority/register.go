@@ -20,6 +20,7 @@ import (
 // The keys of Table (docs/internals/identities.md#the-register).
 const (
 	rootKey          = "authority"
+	horizonKey       = "horizon"
 	nodePrefix       = "node/"       // followed by the fingerprint of the node's key
 	invitationPrefix = "invitation/" // followed by the SHA-256 of the secret
 )
@@ -29,6 +30,11 @@ type register struct {
 	root        *root // nil before the first invitation or migration
 	nodes       map[identity.Fingerprint]*record
 	invitations map[string]*invitation
+	// horizon is the latest expiry of the revoked keys that were dropped. An unknown key whose
+	// certificate ends by then may be one of them.
+	horizon time.Time
+
+	standingIsEphemeral bool // see MasterConfig.EphemeralWorkers; it isn't stored
 }
 
 type root struct {
@@ -57,6 +63,8 @@ type record struct {
 	Confirmed   bool                 `json:"confirmed,omitempty"`  // the node has stored its identity
 	Candidate   bool                 `json:"candidate,omitempty"`  // the node votes, but hasn't become a member yet
 	Forgotten   bool                 `json:"forgotten,omitempty"`
+	// Obstacle is what an ephemeral worker has last reported to keep it from leaving.
+	Obstacle string `json:"obstacle,omitempty"`
 }
 
 // hasExpired reports whether the master refuses the node because of its certificate's date.
@@ -73,7 +81,7 @@ type invitation struct {
 }
 
 func (i *invitation) isOpen(now time.Time) bool {
-	return !i.Revoked && now.Before(i.Expires) && len(i.UsedBy) < i.Uses
+	return !i.Revoked && now.Before(i.Expires) && i.Left() > 0
 }
 
 func hashOf(secret identity.Secret) string {
@@ -104,7 +112,12 @@ func (r *register) add(key string, value []byte) error {
 	if hash, ok := strings.CutPrefix(key, invitationPrefix); ok {
 		i := new(invitation)
 		r.invitations[hash] = i
-		return json.Unmarshal(value, i)
+		err := json.Unmarshal(value, i)
+		i.Ephemeral = isEphemeralID(i.ID)
+		return err
+	}
+	if key == horizonKey {
+		return json.Unmarshal(value, &r.horizon)
 	}
 	if key == rootKey {
 		r.root = new(root)
@@ -130,6 +143,9 @@ func (r *register) changesFrom(stored map[string][]byte) map[string][]byte {
 	}
 	if r.root != nil {
 		put(rootKey, r.root)
+	}
+	if !r.horizon.IsZero() {
+		put(horizonKey, r.horizon)
 	}
 	for key, n := range r.nodes {
 		put(nodePrefix+string(key), n)
@@ -159,7 +175,12 @@ func (r *register) hasJoined(name string) bool {
 // issue gives n a new certificate, and stores it as its name's only record.
 func (r *register) issue(n *record, lifetime time.Duration) (err error) {
 	n.Issuer, n.Issued = r.root.Trust.Authority, time.Now().UTC()
-	if n.Certificate, err = r.root.Issue(n.Name, n.Role, n.PublicKey, n.Issued.Add(lifetime)); err != nil {
+	if r.isEphemeral(n) {
+		n.Certificate, err = r.root.IssueEphemeral(n.Name, n.PublicKey, n.Issued.Add(lifetime))
+	} else {
+		n.Certificate, err = r.root.Issue(n.Name, n.Role, n.PublicKey, n.Issued.Add(lifetime))
+	}
+	if err != nil {
 		return fmt.Errorf("issue a certificate for %s: %w", n.Name, err)
 	}
 	certificate, err := x509.ParseCertificate(n.Certificate)
@@ -174,10 +195,10 @@ func (r *register) issue(n *record, lifetime time.Duration) (err error) {
 	return nil
 }
 
-// isDue reports whether n needs a new certificate: after a rotation, or once a third of its
-// lifetime is over.
+// isDue reports whether n needs a new certificate: after a rotation, once a third of its
+// lifetime is over, or if it has become or ceased to be ephemeral.
 func (r *register) isDue(n *record, lifetime time.Duration) bool {
-	return n.Issuer != r.root.Trust.Authority || time.Until(n.Expires) < lifetime*2/3
+	return n.Issuer != r.root.Trust.Authority || time.Until(n.Expires) < lifetime*2/3 || n.Ephemeral != r.isEphemeral(n)
 }
 
 // updateTrust derives the root's lists from the records.
@@ -197,17 +218,4 @@ func (r *register) updateTrust() {
 
 func (r *root) credentials(n *record) identity.Credentials {
 	return identity.Credentials{Chain: append([][]byte{n.Certificate}, r.Chain...), Trust: r.Trust}
-}
-
-// prune deletes the records of unusable certificates and tokens, once the table is half full.
-// Until then they let the master explain a refusal.
-func (r *register) prune(now time.Time) {
-	if len(r.nodes) >= maxNodes/2 {
-		maps.DeleteFunc(r.nodes, func(_ identity.Fingerprint, n *record) bool {
-			return n.Forgotten && (n.hasExpired(now) || n.Issuer != r.root.Trust.Authority)
-		})
-	}
-	if len(r.invitations) >= maxInvitations/2 {
-		maps.DeleteFunc(r.invitations, func(_ string, i *invitation) bool { return i.Revoked || now.After(i.Expires) })
-	}
 }

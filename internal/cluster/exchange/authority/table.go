@@ -29,7 +29,7 @@ func revokeInvitation(key string, value []byte) []byte {
 		return value
 	}
 	var i invitation
-	if json.Unmarshal(value, &i) != nil || len(i.UsedBy) >= i.Uses {
+	if json.Unmarshal(value, &i) != nil || i.Left() <= 0 {
 		return value
 	}
 	i.Revoked = true

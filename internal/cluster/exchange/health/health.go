@@ -72,6 +72,7 @@ type Report struct {
 	Silent   bool       `json:"silent,omitempty"` // the worker is connected, but didn't tell the master its problems in time
 	Known    []string   `json:"known,omitempty"`  // names of all known nodes; set only if Node is unknown
 
+	Ephemeral bool     `json:"ephemeral,omitempty"` // set in a master's report on an ephemeral worker
 	Busy      bool     `json:"busy,omitempty"`      // with Silent: the worker has answered a keep-alive
 	Checked   bool     `json:"checked,omitempty"`   // the findings include the node's checks of its disks, certificates and settings
 	Abridged  bool     `json:"abridged,omitempty"`  // the node has more problems than Findings holds

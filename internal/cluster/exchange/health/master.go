@@ -49,6 +49,8 @@ type MasterConfig struct {
 	Forget func(ctx context.Context, name string) (Outcome, error)
 	// GoneWith returns the periods of the alerts that a forgotten node has taken along. It may be nil.
 	GoneWith func(name string) []Period
+	// Ephemeral returns the ephemeral workers, each with what has kept it from leaving, or "". It may be nil.
+	Ephemeral func() map[string]string
 	// Remark returns Report.Remark. It may be nil.
 	Remark func() string
 }
@@ -128,11 +130,13 @@ func (m *Master) All() (reports []Report) {
 			reports = append(reports, m.reportRefused(refusal))
 		}
 	}
-	return append(reports, present...)
+	return m.withEphemeral(append(reports, present...))
 }
 
 // Report returns the report on the named node.
-func (m *Master) Report(name string) Report {
+func (m *Master) Report(name string) Report { return m.withEphemeral([]Report{m.reportOn(name)})[0] }
+
+func (m *Master) reportOn(name string) Report {
 	r := m.cfg.Registry()
 	if name == m.name {
 		return m.reportSelf(r)

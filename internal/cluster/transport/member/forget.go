@@ -20,6 +20,16 @@ func (m *Master) Expect(workers []Departure) {
 	}
 }
 
+// Release notes that a connected worker has left the cluster. It won't count as absent when its
+// session ends.
+func (m *Master) Release(name string) {
+	for _, w := range m.members.all() {
+		if w.name == name {
+			w.isLeaving.Store(true)
+		}
+	}
+}
+
 // Forget deletes what the master remembers of a worker: its last disconnection and its
 // refused attempts to join. It first calls erase to remove the worker's other data; no
 // worker can join meanwhile. It returns ErrConnected if the worker is connected, or the

@@ -280,7 +280,9 @@ func (m *Master) serveMember(ctx context.Context, w *member, h session.Hello) {
 		s.Go(task)
 	}
 	err := s.Run(ctx)
-	m.history.left(w, err, m.cfg.MaxSilence)
+	if !w.isLeaving.Load() {
+		m.history.left(w, err, m.cfg.MaxSilence)
+	}
 	m.cfg.Metrics.Delete(workerLag, h.Name) // the session's tasks have ended, so RecordLag can't recreate the metric
 	m.cfg.Metrics.Delete(workerInStep, h.Name)
 	m.members.remove(w)

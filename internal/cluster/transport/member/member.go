@@ -42,6 +42,7 @@ type member struct {
 	connected time.Time
 	echoed    atomic.Int64  // time of the worker's last keep-alive (echo-c), in Unix nanoseconds
 	farewell  *farewell     // used only by the goroutine that serves the session
+	isLeaving atomic.Bool   // see Master.Release
 	gone      chan struct{} // closed when the name is free again
 
 	probe   sync.Mutex // guards probing

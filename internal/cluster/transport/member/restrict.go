@@ -24,7 +24,7 @@ var workerCommands = []string{
 	// whether a sender's token is unknown
 	"t_snd_wrong",
 	// settings, and the worker's own identity
-	"t_settings", "t_set_get", "t_id_self",
+	"t_settings", "t_set_get", "t_id_self", "t_leave",
 	// agents' states, groups and events
 	"syn_a_w_m_p", "syn_a_w_m", "t_ag_brief",
 	"syn_w_g_c", "syn_w_g_e", "syn_w_g_err", "syn_wgc_e", "syn_wgc_err", "t_gr_sub",

@@ -1,0 +1,146 @@
+package alertcoverage
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"testudo/internal/api/functions/alertsearch"
+)
+
+// This file bounds the records of the nodes that have left.
+
+const (
+	// Of the losses that the bucket has whole, the newest keptUploaded stay. An older one goes after
+	// overviewTime, when the bucket's overview tells searches of it.
+	keptUploaded = 64
+	overviewTime = 2 * time.Hour
+
+	// Beyond maxFormer nodes that have left, or maxFormerPeriods of their lost periods, the oldest are
+	// joined under the name otherNodes.
+	maxFormer        = 1000
+	maxFormerPeriods = 2000
+	otherNodes       = "(other nodes)"
+)
+
+// span is a period, inclusive. The zero value is empty.
+type span struct {
+	From  int64 `json:"from"`
+	Until int64 `json:"until"`
+}
+
+func (s span) with(l loss) span {
+	if s == (span{}) {
+		return span{l.From, l.Until}
+	}
+	return span{min(s.From, l.From), max(s.Until, l.Until)}
+}
+
+// changeOthers lets change modify a copy of the record of otherNodes. The caller holds m.mu.
+func (m *Master) changeOthers(change func(*record)) {
+	others := cmp.Or(m.records[otherNodes], &record{facts: facts{HasLeft: true}}).clone()
+	change(others)
+	others.tidy()
+	m.records[otherNodes] = others
+}
+
+// uploadedLoss is a loss of a node that has left, which the bucket has whole.
+type uploadedLoss struct {
+	loss
+	node  string
+	since time.Time // see verdict.wholeSince
+}
+
+// uploadedLosses returns such losses, the oldest first. The caller holds m.mu.
+func (m *Master) uploadedLosses() (found []uploadedLoss) {
+	m.verdicts.mu.Lock()
+	defer m.verdicts.mu.Unlock()
+	for node, r := range m.records {
+		for _, l := range r.Losses {
+			in, _ := m.inBucket(node, l)
+			if since := m.verdicts.byLoss[in].wholeSince; l.Cause == alertsearch.Left && !since.IsZero() {
+				found = append(found, uploadedLoss{l, node, since})
+			}
+		}
+	}
+	slices.SortFunc(found, func(a, b uploadedLoss) int { return cmp.Compare(a.Until, b.Until) })
+	return found
+}
+
+// dropUploaded replaces the older losses that the bucket has whole by one span. That span is a loss
+// while the cluster has no bucket. The caller holds m.mu.
+func (m *Master) dropUploaded() {
+	found := m.uploadedLosses()
+	for _, old := range found[:max(len(found)-keptUploaded, 0)] {
+		if time.Since(old.since) >= overviewTime {
+			m.records[old.node] = m.records[old.node].without(func(l loss) bool { return l == old.loss })
+			m.changeOthers(func(r *record) { r.Uploaded = r.Uploaded.with(old.loss) })
+		}
+	}
+
+	others := m.records[otherNodes]
+	isUploaded := func(l loss) bool { return l.IsUploaded }
+	switch {
+	case others == nil || others.Uploaded == span{}:
+	case m.cfg.Bucket.Reader() != nil:
+		m.records[otherNodes] = others.without(isUploaded)
+	case !slices.ContainsFunc(others.Losses, isUploaded) && !isExpired(others.Uploaded.Until, m.cfg.Catalogue.keepDays()):
+		m.changeOthers(func(r *record) {
+			r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left, IsUploaded: true})
+		})
+	}
+}
+
+// archivesCaveat says that the dropped losses may include archives, which a bucket needn't have.
+func (all records) archivesCaveat() alertsearch.Caveat {
+	others := all[otherNodes]
+	if others == nil || others.Uploaded == (span{}) {
+		return alertsearch.Caveat{}
+	}
+	period := alertsearch.Loss{From: timeOf(others.Uploaded.From), Until: timeOf(others.Uploaded.Until)}
+	text := "Nodes that have left had events " + period.Period() + ". The archives of these are searched only if they were uploaded."
+	return alertsearch.Caveat{Text: text, Until: period.Until}
+}
+
+// limitFormer deletes the records of former nodes without losses, and joins the oldest of the
+// others if there are too many. The caller holds m.mu.
+func (m *Master) limitFormer(expected map[string]bool) {
+	all := m.records
+	var former []string
+	for node, r := range all {
+		switch {
+		case expected[node]:
+		case len(r.Losses) == 0 && r.Uploaded == span{}:
+			delete(all, node)
+		case node != otherNodes:
+			former = append(former, node)
+		}
+	}
+	slices.SortFunc(former, func(a, b string) int { return cmp.Or(cmp.Compare(all[b].Seen, all[a].Seen), cmp.Compare(a, b)) })
+	periods := 0
+	for i, node := range former {
+		periods += len(all[node].periods(node))
+		if i >= maxFormer || periods > maxFormerPeriods {
+			m.joinWithOthers(node)
+		}
+	}
+}
+
+// joinWithOthers moves the losses of a former node to otherNodes. It waits for the verdicts, because
+// no bucket is asked about those. The caller holds m.mu.
+func (m *Master) joinWithOthers(node string) {
+	whole := m.records[node]
+	rest, isChecked := m.unsavedOf(node, whole)
+	if !isChecked {
+		return
+	}
+	m.changeOthers(func(r *record) {
+		r.Losses = append(r.Losses, rest.Losses...)
+		for _, l := range whole.Losses {
+			if m.savedOf(node, l) > 0 {
+				r.Uploaded = r.Uploaded.with(l)
+			}
+		}
+	})
+	delete(m.records, node)
+}

@@ -1,0 +1,225 @@
+package departure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"math"
+	"sync/atomic"
+	"time"
+
+	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/installation/identity"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
+)
+
+const (
+	pollInterval = 50 * time.Millisecond
+
+	// A step goes on for as long as its backlog shrinks, so only the platform's grace period bounds it.
+	// It gives up after patience without progress.
+	patience = 30 * time.Second
+	// agentPatience is that time for the agents to reach other nodes, and fetchTime is what those
+	// then get to fetch the agents' data. Otherwise they ask the agents for it.
+	agentPatience = 6 * time.Second
+	fetchTime     = 2 * time.Second
+
+	noticeAfter = time.Second      // a step that lasts so long is reported to the master
+	noticeTime  = 2 * time.Second  // the timeout of such a report
+	masterWait  = 10 * time.Second // for the last notice; it covers a failover
+)
+
+// Node has what the Steps need of their node.
+type Node struct {
+	Identity *identity.Holder
+	Master   *Worker
+	Log      *slog.Logger
+
+	// Unanalysed counts the events in the spool.
+	Unanalysed func() int
+	// Undelivered is forward.Pool.Finish.
+	Undelivered func(until time.Time) []forward.Unfinished
+	// CloseAlerts ends the uploads. It returns an error if the node has alerts that no bucket has.
+	CloseAlerts func() error
+	// MarkLeft writes the mark of alertbucket.MarkLeft, if the node has a bucket.
+	MarkLeft func(context.Context, identity.Fingerprint) error
+	// WatchAgents returns a function that counts which of the agents that are connected now haven't
+	// reached another node.
+	WatchAgents func() (staying func() int)
+}
+
+// Steps are the steps in which an ephemeral worker leaves. The stopping node calls Analyse, Deliver
+// and Leave in this order. They do nothing unless Begin has started a departure.
+type Steps struct {
+	Node
+
+	isLeaving atomic.Bool
+	staying   func() int
+	obstacle  string // the first reason why the worker can't leave
+	told      string // the last obstacle that the master has got
+}
+
+// Begin makes the coming stop a departure, if the node is an ephemeral worker.
+func (s *Steps) Begin() {
+	if self, _ := s.Identity.Self(); !self.Ephemeral {
+		return
+	}
+	if s.Master.hasOldMaster() {
+		s.warn(errOldMaster.Error())
+		return
+	}
+	s.Log.Info("This ephemeral worker finishes its work, and then leaves the cluster.")
+	s.staying = s.WatchAgents()
+	s.isLeaving.Store(true)
+}
+
+// IsUnderWay reports whether Begin has started a departure.
+func (s *Steps) IsUnderWay() bool { return s.isLeaving.Load() }
+
+// Analyse waits until the spool is empty. The inputs must have stopped.
+func (s *Steps) Analyse(ctx context.Context) {
+	if !s.IsUnderWay() {
+		return
+	}
+	s.obstacle = s.await(ctx, patience, func() (int64, string) {
+		return int64(s.Unanalysed()), "it had events left to analyse"
+	})
+}
+
+// Deliver waits until all destinations have all alerts. The analysis must have stopped.
+func (s *Steps) Deliver(ctx context.Context) {
+	if !s.IsUnderWay() {
+		return
+	}
+	if s.Unanalysed() > 0 { // one may have come over the local socket
+		s.obstacle = "it had events left to analyse"
+	}
+	written := time.Now()
+	obstacle := s.await(ctx, patience, func() (int64, string) { return describe(s.Undelivered(written)) })
+	s.obstacle = cmp.Or(s.obstacle, obstacle)
+}
+
+// describe returns the size of the destinations' backlogs, which is 0 only if there are none, and names one.
+func describe(rest []forward.Unfinished) (size int64, obstacle string) {
+	var named forward.Unfinished
+	for _, u := range rest {
+		size += 1 + u.Bytes
+		if named.Error == "" {
+			named = u
+		}
+	}
+	obstacle = "it had alerts left for " + named.Name
+	if named.Error != "" {
+		obstacle += " (" + named.Error + ")"
+	}
+	return size, obstacle
+}
+
+// await waits until a backlog is 0, and returns "". If the backlog stops shrinking, await returns
+// its obstacle. The master gets that meanwhile, in case the process is killed. An empty one isn't sent.
+func (s *Steps) await(ctx context.Context, patience time.Duration, backlog func() (size int64, obstacle string)) string {
+	began := time.Now()
+	least, shrunk := int64(math.MaxInt64), began
+	for {
+		size, obstacle := backlog()
+		if size <= 0 {
+			return ""
+		}
+		if size < least {
+			least, shrunk = size, time.Now()
+		}
+		if time.Since(began) >= noticeAfter {
+			s.report(ctx, obstacle)
+		}
+		if time.Since(shrunk) >= patience || !lifecycle.Sleep(ctx, pollInterval) {
+			return obstacle
+		}
+	}
+}
+
+// report tells the master of an obstacle, unless it has got that one.
+func (s *Steps) report(ctx context.Context, obstacle string) {
+	if obstacle == "" || obstacle == s.told {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, noticeTime)
+	defer cancel()
+	if _, err := s.Master.tell(ctx, notice{obstacle}); err == nil { // otherwise the master names no cause
+		s.told = obstacle
+	}
+}
+
+// Leave ends the departure. The destinations must have stopped, but not the session with the master.
+func (s *Steps) Leave(ctx context.Context) {
+	if !s.IsUnderWay() {
+		return
+	}
+	if s.obstacle == "" {
+		if err := s.finish(ctx); err != nil {
+			s.obstacle = err.Error()
+		}
+	}
+	s.handOverAgents(ctx)
+	if s.obstacle != "" {
+		s.report(ctx, s.obstacle)
+		s.warn(s.obstacle)
+		return
+	}
+	switch reply, err := s.ask(ctx); {
+	case err != nil:
+		s.Log.Warn("This ephemeral worker has finished, but can't tell the master. With a bucket, the next master learns it from there.",
+			slog.String("error", logging.Quote(err.Error())))
+	case reply.Obstacle != "":
+		s.warn(logging.Printable(reply.Obstacle))
+	default:
+		s.Log.Info("This ephemeral worker has left the cluster.")
+	}
+}
+
+// finish ends the uploads, and writes both marks. The home's comes first, so that a key with a mark in
+// the bucket never works again.
+func (s *Steps) finish(ctx context.Context) error {
+	if err := s.CloseAlerts(); err != nil {
+		return err
+	}
+	own, _ := s.Identity.Identity()
+	own.HasLeft = true
+	if err := s.Identity.Save(own); err != nil {
+		return fmt.Errorf("it couldn't write %s: %w", identity.Path, err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, masterWait)
+	defer cancel()
+	self, _ := s.Identity.Self()
+	if err := s.MarkLeft(ctx, self.Key); err != nil { // the master may still be told
+		s.Log.Warn("Can't note in the bucket that this worker has finished.", slog.Any("error", err))
+	}
+	return nil
+}
+
+// handOverAgents gives other nodes the time to fetch the data of this node's agents.
+func (s *Steps) handOverAgents(ctx context.Context) {
+	before := s.staying()
+	s.await(ctx, agentPatience, func() (int64, string) { return int64(s.staying()), "" })
+	if s.staying() < before {
+		lifecycle.Sleep(ctx, fetchTime)
+	}
+}
+
+// ask asks the master to let this worker leave, and waits a moment for a new master.
+func (s *Steps) ask(ctx context.Context) (notice, error) {
+	ctx, cancel := context.WithTimeout(ctx, masterWait)
+	defer cancel()
+	for {
+		reply, err := s.Master.tell(ctx, notice{})
+		if err == nil || errors.Is(err, errOldMaster) || !lifecycle.Sleep(ctx, 5*pollInterval) {
+			return reply, err
+		}
+	}
+}
+
+func (s *Steps) warn(obstacle string) {
+	s.Log.Warn("This ephemeral worker can't leave the cluster, because " + obstacle + ". It counts as absent; keep its disk.")
+}
