@@ -86,12 +86,17 @@ func (k *kubelet) startAPIServer() {
 	})
 }
 
-// upgrade installs the chart with these values, and updates the volumes of ConfigMaps.
+// upgrade installs the chart with these values.
 func (k *kubelet) upgrade(values kubeObject) {
 	text, err := yaml.Marshal(values)
 	file := filepath.Join(k.dir, "values.yaml")
 	check.Must(k.t, err, os.WriteFile(file, text, 0o600))
 	k.output("helm", "upgrade", "--install", "--values="+file, "--set=drainDelaySeconds=1,masters.storeSecret=keys,workers.storeSecret=keys", "testudo", packagingDir+"/helm")
+	k.readObjects()
+}
+
+// readObjects reads the release's objects, and updates the volumes of ConfigMaps.
+func (k *kubelet) readObjects() {
 	var list kubeObject
 	check.Must(k.t, yaml.Unmarshal([]byte(k.output("kubectl", "get", "-o=yaml", "statefulsets,services,secrets,configmaps")), &list))
 	for _, item := range valueAt[[]any](list, "items") {
@@ -353,6 +358,7 @@ func TestHelm(t *testing.T) {
 	k.loseMajority()
 	k.lowerMasters(values)
 	k.scaleDownWithBucket(values, bucket, curl)
+	k.autoscale(curl)
 	if !maps.Equal(secret, k.secret("testudo")) {
 		t.Error("an upgrade has changed the secrets")
 	}

@@ -90,3 +90,30 @@ func (k *kubelet) scaleDownWithBucket(values, bucket kubeObject, curl string) {
 	k.awaitOutput(workers[0], "status")
 	k.awaitOutput("Everything is well", "status")
 }
+
+// autoscale leaves the number of workers to an autoscaler, which removes the last one and adds it again,
+// with its volume and without.
+func (k *kubelet) autoscale(curl string) {
+	const pod = "testudo-worker-0"
+	k.output("helm", "upgrade", "--reuse-values", "--set=workers.replicas=null", "testudo", packagingDir+"/helm")
+	k.readObjects()
+	k.stop("testudo-0")
+	k.start("testudo-0")
+	for _, hasVolume := range []bool{true, false} {
+		k.awaitOutput("worker (ephemeral)", "ctl", "nodes")
+		k.awaitOutput("Everything is well", "status")
+		k.send(pod, curl+" --insecure")
+		k.stop(pod)
+		if status := k.awaitOutput("Everything is well", "status"); strings.Contains(status, pod) {
+			k.t.Errorf("the worker hasn't left:\n%s", status)
+		}
+		k.awaitOutput("203.0.113.7", "alerts", "list", "location:shop", "node:"+pod)
+		if !hasVolume {
+			check.Must(k.t, os.RemoveAll(filepath.Join(k.dir, pod)))
+		}
+		k.start(pod)
+	}
+	k.awaitOutput("worker (ephemeral)", "ctl", "nodes")
+	k.awaitOutput("Everything is well", "status")
+	k.awaitOutput("No alerts are known to be gone", "alerts", "gaps")
+}

@@ -42,3 +42,12 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 tls.crt: {{ b64enc $pair.Cert }}
 tls.key: {{ b64enc $pair.Key }}
 {{- end -}}
+
+{{/* Non-empty if the workers are ephemeral: by default, whenever the master can't know their number. */}}
+{{- define "testudo.ephemeral" -}}
+{{- if kindIs "bool" .Values.workers.ephemeral -}}
+{{ ternary "true" "" .Values.workers.ephemeral }}
+{{- else if or (kindIs "invalid" .Values.workers.replicas) .Values.existingConfigMap -}}
+true
+{{- end -}}
+{{- end -}}

@@ -5,6 +5,7 @@
 {{- fail "workers.storeSecret must differ from masters.storeSecret, which has the keys of the backups" }}
 {{- end }}
 {{- $name := include "testudo.name" . }}
+{{- $ephemeral := include "testudo.ephemeral" . }}
 {{- range $component := list "masters" "workers" }}
 {{- $values := get $.Values $component }}
 {{- $eligible := eq $component "masters" }}
@@ -52,7 +53,9 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: {{- $labels | nindent 14 }}
-      terminationGracePeriodSeconds: {{ add $.Values.drainDelaySeconds 60 }}
+      # The preStop hook counts against this time. --reuse-values of chart 0.4 has no stopSeconds.
+      {{- $stopSeconds := ternary ($.Values.workers.stopSeconds | default 300) 60 (and (not $eligible) (ne $ephemeral "")) }}
+      terminationGracePeriodSeconds: {{ add $.Values.drainDelaySeconds $stopSeconds }}
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -69,6 +72,9 @@ spec:
             - --secrets=/run/secrets/testudo
             {{- if $eligible }}
             - --settings=/etc/testudo
+            {{- if $ephemeral }}
+            - --ephemeral-workers
+            {{- end }}
             {{- end }}
           env:
             - {name: TESTUDO_AGENT_ADDRESS, value: {{ include "testudo.agentAddress" $ | quote }}}
