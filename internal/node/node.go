@@ -24,6 +24,7 @@ import (
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/response"
+	"testudo/internal/analysis/spool"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/feature/dailybackup"
@@ -272,6 +273,9 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	n.departure = n.newDeparture()
 	n.add(atStop("leaving", n.departure.Leave))
 
+	if b.plan.Embeds(config.AnalysisService) {
+		spool.CompleteOutputs(b.cfg.Home) // before the destinations check their positions
+	}
 	// Before the analysis, so that a new destination gets the first alert of a new level.
 	n.notify, err = newNotifications(b, n.functions.bucket, n.analysisBacklog)
 	n.add(n.notify)

@@ -23,14 +23,9 @@ var senderFloods = status.Declaration{
 	Title:    "A sender floods the analysis",
 }
 
-// maintain syncs the output files and maintains the spool until ctx ends.
+// maintain maintains the spool, which also syncs the output files, until ctx ends.
 func (s *Service) maintain(ctx context.Context) {
 	for lifecycle.WaitTick(ctx, time.Second) {
-		if s.Running() {
-			if err := s.output.Writer().Sync(); err != nil {
-				s.diskFailures.Fail(s.log, slog.LevelError, "Can't write log files to disk; a power failure would lose their records.", slog.Any("err", err))
-			}
-		}
 		s.spool.Maintain()
 	}
 }

@@ -37,7 +37,7 @@ func describeResponse(e *event.Event, v *event.Verdict) string {
 // ofCluster is set for the alert of a cluster-wide rule. It commits the event first, so that a
 // crash can't repeat a response.
 func (s *Service) respond(ctx context.Context, out *output.Worker, position int64, e *event.Event, v *event.Verdict, ofCluster bool) {
-	if !s.output.Writer().Commit() {
+	if !s.output.Writer().Secure() {
 		s.log.Warn("The node is stopping and can't write alerts; an active response may be lost.", slog.String("alert", describeResponse(e, v)))
 		return
 	}

@@ -202,7 +202,7 @@ func (w *worker) advance(a *analyser) {
 	w.writeJudged()
 	w.output.Flush()
 	// The master would count an event twice if it were analysed again after a crash.
-	if a.engine.HasEventsToShare() && w.service.output.Writer().Commit() {
+	if a.engine.HasEventsToShare() && w.service.output.Writer().Secure() {
 		a.engine.ShareEvents()
 	}
 	w.service.worked.Add(int64(time.Since(start)))

@@ -84,7 +84,7 @@ func (s *Spool) createMark() (err error) {
 		_, _ = file.WriteAt(segments, markSize) // as in noteSegment
 		return nil
 	})
-	s.hasNewFiles = true
+	s.syncs.hasNewFiles = true
 	return err
 }
 

@@ -59,10 +59,11 @@ func appendFrameHeader(b, data []byte) []byte {
 	return order.AppendUint64(order.AppendUint64(b, uint64(crc32.Checksum(data, castagnoli))), uint64(len(data)))
 }
 
-// stage prepares the frame of a commit, which flush writes. Nothing may be unwritten.
+// stage prepares the frame of a commit, which flush writes.
 func (m *memoryLog) stage(changes []byte) Output {
+	start := len(m.unwritten)
 	m.unwritten = append(appendFrameHeader(m.unwritten, changes), changes...)
-	return Output{m.path(), m.size, m.unwritten}
+	return Output{m.path(), m.size + int64(start), m.unwritten[start:]}
 }
 
 func (m *memoryLog) flush() error {
@@ -128,7 +129,7 @@ func (s *Spool) SaveMemory(snapshot []byte) error {
 	next.file, err = s.create(filepath.Base(next.path()), func(file *os.File) error {
 		_, headerErr := file.Write(header)
 		_, err := file.Write(snapshot)
-		return errors.Join(headerErr, err)
+		return errors.Join(headerErr, err, SyncFile(file))
 	})
 	if err != nil {
 		return fmt.Errorf("save the counts of frequency rules: %w", err)
@@ -136,7 +137,10 @@ func (s *Spool) SaveMemory(snapshot []byte) error {
 	if old.file != nil {
 		_ = old.file.Close() // its content no longer matters
 	}
-	_ = os.Remove(old.path()) // Open deletes it otherwise
+	err = s.syncDirectory()
+	if err == nil {
+		_ = os.Remove(old.path()) // Open deletes it otherwise
+	}
 	c.memory = next
-	return nil
+	return err
 }

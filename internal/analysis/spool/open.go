@@ -37,7 +37,8 @@ func Open(o Options) (*Spool, error) {
 		senders: map[string]*sender{}, positions: map[string]note{}, answers: map[uint64][]note{},
 		losses: status.Losses{Health: o.Health, Condition: partSkipped},
 	}
-	s.commits.spool = s
+	s.commits.current = commitFile{path: filepath.Join(s.dir, commitFiles[0]), sizes: map[string]int64{}}
+	s.commits.previous = commitFile{path: filepath.Join(s.dir, commitFiles[1]), sizes: map[string]int64{}}
 	s.written.L = &s.mu
 	for i := range s.queues {
 		s.queues[i].arrived = make(chan struct{}, 1)
@@ -61,7 +62,7 @@ type found struct {
 type loader struct {
 	events   []found
 	notes    []record // their texts are copies
-	finished []Ticket // finished events of the last commit
+	finished []Ticket // finished events of the last commits
 	names    []string
 	indexes  map[string]int // position of each name in names
 }
@@ -71,7 +72,7 @@ func (s *Spool) load() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	committed, err := s.commits.load(files)
+	committed, err := s.loadCommits(files)
 	if err != nil {
 		return err
 	}
@@ -160,6 +161,8 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 	s.segments[g.number] = g
 	s.total += info.Size()
 	g.end = len(g.data)
+	g.isDirty = true // a killed node hasn't synced its last changes
+	s.syncs.hasNewFiles = true
 	if fault := guard(func() { err = s.scan(g, yield) }); fault != nil {
 		s.noteDamage(g.name(), len(g.data), fault.Error())
 		g.isRetired = true

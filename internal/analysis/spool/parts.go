@@ -67,6 +67,9 @@ func (m *Memo) mark() bool {
 		return false
 	}
 	m.markers = append(m.markers, marker{m.tickets[len(m.tickets)-1], m.part})
+	m.spool.mu.Lock()
+	defer m.spool.mu.Unlock()
+	m.spool.noteProgress()
 	return true
 }
 

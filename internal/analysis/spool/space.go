@@ -33,6 +33,13 @@ var notWritten = status.Declaration{
 	StopsAlerts: true,
 }
 
+// notSynced means that the disk reports errors when the node syncs the spool or the files of alerts.
+var notSynced = status.Declaration{
+	Name:     "spool-not-synced",
+	Severity: status.Critical,
+	Title:    "Events and alerts can't be synced to disk",
+}
+
 func (s *Spool) isSpare(g *segment) bool {
 	return g != nil && g.live == 0 && !g.isRetired && !slices.Contains(s.heads[:], g)
 }
@@ -60,7 +67,7 @@ func (s *Spool) grow(records int) *segment {
 	}
 	s.segments[number] = g
 	s.total += int64(size)
-	s.hasNewFiles = true
+	s.syncs.hasNewFiles = true
 	s.mark.noteSegment(g, hasSegment)
 	s.recovered()
 	return g
@@ -128,43 +135,21 @@ func (s *Spool) empty(g *segment) {
 	}
 }
 
-// Sync writes the stored events to disk, so that they survive a power failure.
-func (s *Spool) Sync() (err error) {
-	s.maintaining.Lock()
-	defer s.maintaining.Unlock()
-	var dirty []*segment
-	s.mu.Lock()
-	for _, g := range s.segments {
-		if g != nil && g.isDirty {
-			dirty = append(dirty, g)
-			g.isDirty = false
-		}
-	}
-	hasNewFiles := s.hasNewFiles
-	s.hasNewFiles = false
-	s.mu.Unlock()
-	for _, g := range dirty {
-		err = errors.Join(err, g.sync())
-	}
-	if hasNewFiles {
-		if dir, failed := os.Open(s.dir); failed == nil {
-			err = errors.Join(err, dir.Sync(), dir.Close())
-		}
-		err = errors.Join(err, s.mark.sync())
-	}
-	return err
-}
-
 // Maintain deletes the segments that aren't needed, adapts the limit to the free disk space,
-// and syncs. Call it once a second.
+// syncs, and makes a checkpoint. Call it once a second.
 func (s *Spool) Maintain() {
 	s.mark.forget(time.Now().Add(-responseTime))
 	for _, g := range s.trim(s.commits.reopenDeleted()) {
 		_ = g.unmap() // it can only fail for a range that isn't mapped
 	}
-	if err := s.Sync(); err != nil {
-		s.syncFailures.Fail(s.o.Log, slog.LevelError, "Can't write the spool to disk; a power failure would lose its events.", slog.Any("err", err))
+	err := errors.Join(s.checkpoint(), s.Sync())
+	if err == nil {
+		s.o.Health.Clear(notSynced)
+		return
 	}
+	s.syncFailures.Fail(s.o.Log, slog.LevelError, "Can't write events and alerts to disk; a power failure would lose them.", slog.Any("err", err))
+	s.o.Health.Raise(notSynced, "Can't write events and alerts to disk: "+err.Error(),
+		"Check the disk and the kernel's log. Senders over HTTP have to repeat the batches that can't be written.")
 }
 
 // trim deletes the files of retired segments and of surplus empty ones, and returns these
@@ -187,7 +172,7 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 		}
 		if isSpare && spare > min(maxSpare, s.limit/4) || g != nil && g.isRetired && g.live == 0 {
 			s.mark.noteSegment(g, noSegment)
-			s.hasNewFiles = true
+			s.syncs.hasNewFiles = true
 			_ = os.Remove(filepath.Join(s.dir, g.name())) // if the file stays, the next start finds no waiting record in it
 			deleted = append(deleted, g)
 			s.segments[i] = nil

@@ -4,7 +4,7 @@
 // Events are copied into memory-mapped segment files, so storing one costs no system call
 // and survives the end of the process. Each sender has its own queue, and workers take turns
 // among the queues. [Spool.Commit] finishes events and records their output in one atomic
-// step, so a crash neither loses nor repeats any output.
+// step, so neither a crash nor a power failure loses or repeats any output.
 package spool
 
 import (
@@ -81,8 +81,8 @@ type Spool struct {
 	writers int                            // segments with isWriting
 	written sync.Cond                      // signalled when a writer ends
 
-	waker       waker
-	hasNewFiles bool // the directory has changed since the last sync
+	waker waker
+	syncs syncState
 
 	failures, damages, syncFailures logging.Recurring
 	losses                          status.Losses
@@ -131,6 +131,7 @@ func (s *Spool) add(ctx context.Context, message []byte, o origin) error {
 			}
 			if o.source != "" {
 				s.setPosition(records[1].note())
+				s.noteProgress()
 			}
 			return nil
 		}
@@ -219,14 +220,7 @@ func (s *Spool) create(name string, fill func(*os.File) error) (*os.File, error)
 // Close writes the spool to disk, and releases it. Waiting events stay for the next Open. No
 // worker may use the Spool afterwards.
 func (s *Spool) Close() error {
-	err := s.Sync()
-	s.maintaining.Lock()
-	defer s.maintaining.Unlock()
-	s.commits.close()
-	s.closeInbox()
-	_ = s.mark.file.Close() // it may be nil, and every write has been checked
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.isClosed = true
 	for s.writers > 0 {
 		s.written.Wait()
@@ -235,6 +229,16 @@ func (s *Spool) Close() error {
 		s.waker.timer.Stop()
 	}
 	s.room.Notify()
+	s.mu.Unlock()
+
+	err := errors.Join(s.checkpoint(), s.Sync())
+	s.commits.close()
+	s.maintaining.Lock()
+	defer s.maintaining.Unlock()
+	s.closeInbox()
+	_ = s.mark.file.Close() // it may be nil, and every write has been checked
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for i, g := range s.segments {
 		if g != nil {
 			err = errors.Join(err, g.unmap())

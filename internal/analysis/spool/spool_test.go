@@ -44,7 +44,7 @@ func newRig(t testing.TB, limit int64) *rig {
 	return r
 }
 
-// restart opens the spool again, after meanwhile has run. Close stores nothing, so this is also a crash.
+// restart opens the spool again, after meanwhile has run.
 func (r *rig) restart(meanwhile func()) {
 	r.t.Helper()
 	if r.Spool != nil {
@@ -167,9 +167,9 @@ func TestRecover(t *testing.T) {
 		segment, memory := r.read(r.path("000000.events")), r.read(r.path("memory.1"))
 		_, tickets := r.take(1)
 		check.Must(t, r.Commit(tickets, []byte("change"), []Output{{alerts, int64(len(old)), []byte(alert)}}))
-		last := r.path(commitFiles[r.commits.number%2])
+		last := r.commits.current.path
 		wantText, wantMemory, wantEvents := old+alert, "snapshotchange", []string{"a 2"}
-		r.restart(func() {
+		r.crash(func() {
 			check.Must(t, os.WriteFile(r.path("000000.events"), segment, 0o640), os.WriteFile(r.path("memory.1"), memory, 0o640),
 				os.WriteFile(alerts, []byte(old+alert[:max(0, written)]), 0o640))
 			if written < 0 { // the commit itself is torn
@@ -299,7 +299,7 @@ func FuzzOpen(f *testing.F) {
 	r.add("a 1", "b 2")
 	_, tickets := r.take(1)
 	check.Must(f, r.SaveMemory([]byte("snapshot")), r.Commit(tickets, []byte("change"), nil))
-	f.Add(r.read(r.path("000000.events"))[:100], r.read(r.path("commit.1")), r.read(r.path("memory.1")))
+	f.Add(r.read(r.path("000000.events"))[:100], r.read(r.path("commit.0")), r.read(r.path("memory.1")))
 	f.Fuzz(func(t *testing.T, segment, commit, memory []byte) {
 		if bytes.HasPrefix(segment, []byte("spool\x00v")) && !bytes.HasPrefix(segment, []byte(segmentMagic)) {
 			return

@@ -60,12 +60,14 @@ func (p *part) isStaged() bool     { return p.path != p.name }
 func (p *part) dayName() string    { return p.series.Name(p.id) }
 
 func (p *part) findUnwritten(home confine.Dir, outputs []spool.Output) {
+	info, err := home.Stat(p.name)
+	if err != nil {
+		return
+	}
 	for _, o := range outputs {
-		if o.Path != p.name {
-			continue
-		}
-		if info, err := home.Stat(p.name); err == nil {
-			p.unwritten = o.Unwritten(info.Size())
+		if o.Path == p.name {
+			size := info.Size() + int64(len(p.unwritten))
+			p.unwritten = append(p.unwritten, o.Unwritten(size)...)
 		}
 	}
 }

@@ -50,6 +50,8 @@ type Options struct {
 	// Commit is called before data is appended to the files, with the events and changes of
 	// the same batches; see spool.Spool.Commit. It may be nil.
 	Commit func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
+	// Prepare is the cheaper form of Commit; see spool.Spool.Prepare. It may be nil.
+	Prepare func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
 
 	Index *alertindex.Indexer // gets the drafts of the JSON records; may be nil
 	Log   *slog.Logger        // nil disables logging
@@ -69,6 +71,8 @@ const (
 	flushInterval = 10 * time.Millisecond // how long records wait for more, unless the workers are idle
 	flushSize     = 256 << 10             // buffered bytes that trigger a folder's write without waiting for flushInterval
 	retryInterval = time.Second           // pause after a failed write
+
+	secureInterval = 100 * time.Millisecond // see Writer.Secure
 )
 
 // Writer writes the files. It is safe for concurrent use.
@@ -79,7 +83,9 @@ type Writer struct {
 
 	io sync.Mutex // guards the open files and staged; lock it before mu
 
-	staged commit // the events of the staged data that isn't committed yet
+	staged     commit    // the events of the staged data that isn't committed yet
+	isPrepared bool      // Options.Prepare was called since the last commit
+	securedAt  time.Time // when Secure last waited for the disk
 
 	mu       sync.Mutex       // guards the buffers and position
 	copying  sync.WaitGroup   // the workers that are filling their places; wait for them before a buffer moves
@@ -213,7 +219,7 @@ func (w *Writer) Close() error {
 		close(w.stop)
 		w.done.Wait()
 		w.flush()
-		err = errors.Join(w.Sync(), closeFiles(w.files))
+		err = errors.Join(w.sync(), closeFiles(w.files))
 	})
 	return err
 }

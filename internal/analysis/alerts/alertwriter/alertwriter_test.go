@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -471,6 +472,39 @@ func TestNoteIdle_WritesAtOnceUnlessItJustHas(t *testing.T) {
 			if w.Stats().Alerts != step.written {
 				t.Errorf("step %d: %d alerts are written, want %d", i, w.Stats().Alerts, step.written)
 			}
+		}
+	})
+}
+
+// In a flood, Secure waits for the disk only now and then. It writes no record before its commit.
+func TestSecure_PreparesBetweenCommits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls []string
+		note := func(kind string) func([]spool.Ticket, []byte, []spool.Output) error {
+			return func(_ []spool.Ticket, changes []byte, outputs []spool.Output) error {
+				info, err := os.Stat(outputs[0].Path)
+				calls = append(calls, fmt.Sprintf("%s %q and %q at %d of %d", kind, changes, outputs[0].Data, outputs[0].Offset, info.Size()))
+				return err
+			}
+		}
+		w, err := Open(Options{Dir: t.TempDir(), Use: AlertsLog, Commit: note("commit"), Prepare: note("prepare")}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, text := range []string{"a", "b", "c"} {
+			b := &Batch{Text: []byte(text), Changes: []byte(text)}
+			b.End(AlertsLog, -1)
+			w.Append(b)
+			w.Secure()
+		}
+		want := []string{
+			`commit "a" and "a" at 0 of 0`,
+			`prepare "b" and "b" at 1 of 1`,
+			`prepare "c" and "c" at 2 of 1`,
+			`commit "" and "bc" at 1 of 1`,
+		}
+		if err := w.Close(); err != nil || !slices.Equal(calls, want) {
+			t.Errorf("got %q, %v", calls, err)
 		}
 	})
 }

@@ -4,14 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"syscall"
 	"time"
 
 	"testudo/internal/analysis/spool"
 )
 
-// This file ties the records to their events, so that a crash neither loses nor repeats one.
+// This file ties the records to their events, so that no crash or power failure loses or repeats one.
 
 // commit holds what Options.Commit needs besides the files' data.
 type commit struct {
@@ -47,27 +46,87 @@ func (w *Writer) stage() {
 
 // commit passes the staged events and all unwritten data to Options.Commit. The caller holds w.io.
 func (w *Writer) commit() error {
-	if w.staged.isDue && w.o.Commit != nil {
+	if !w.staged.isDue || w.o.Commit == nil {
+		w.staged.reset()
+		return nil
+	}
+	if !w.isPrepared { // prepared records can't be held back: the next start would write them too
 		if err := w.checkRoomForCommit(); err != nil {
 			return err
 		}
-		var outputs []spool.Output
-		for _, f := range w.files {
-			if f.written == len(f.writing) {
-				continue
-			}
-			size, err := f.open.Seek(0, io.SeekEnd) // f.size is wrong if another program has truncated the file
-			if err != nil {
-				return err
-			}
-			outputs = append(outputs, spool.Output{Path: f.path, Offset: size, Data: f.writing[f.written:]})
-		}
-		if err := w.o.Commit(w.staged.finished, w.staged.changes, outputs); err != nil {
-			return err
-		}
+	}
+	for _, f := range w.files {
+		f.prepared = 0
+	}
+	outputs, err := w.unprepared()
+	if err != nil {
+		return err
+	}
+	if err := w.o.Commit(w.staged.finished, w.staged.changes, outputs); err != nil {
+		return err
 	}
 	w.staged.reset()
+	w.isPrepared = false
 	return nil
+}
+
+// unprepared returns the staged data that is neither written nor prepared. The caller holds w.io.
+func (w *Writer) unprepared() (outputs []spool.Output, err error) {
+	for _, f := range w.files {
+		data := f.writing[f.written+f.prepared:]
+		if len(data) == 0 {
+			continue
+		}
+		size, err := f.open.Seek(0, io.SeekEnd) // f.size is wrong if another program has truncated the file
+		if err != nil {
+			return nil, err
+		}
+		outputs = append(outputs, spool.Output{Path: f.path, Offset: size + int64(f.prepared), Data: data})
+	}
+	return outputs, nil
+}
+
+// Secure is like Commit for a caller that may come for each event of a flood. It waits for the disk
+// at most once in secureInterval. In between it only prepares the batches, which a crash can't undo.
+func (w *Writer) Secure() bool {
+	if w.prepare() {
+		return true
+	}
+	isCommitted := w.Commit()
+	w.io.Lock()
+	defer w.io.Unlock()
+	w.securedAt = time.Now()
+	return isCommitted
+}
+
+// prepare passes the appended batches to Options.Prepare. It returns false if they need a commit.
+func (w *Writer) prepare() bool {
+	w.io.Lock()
+	defer w.io.Unlock()
+	if w.o.Prepare == nil || time.Since(w.securedAt) >= secureInterval {
+		return false
+	}
+	w.mu.Lock()
+	isFailing := w.commitErr != nil
+	w.stage()
+	w.mu.Unlock()
+	if !w.staged.isDue {
+		return true
+	}
+	if isFailing || w.checkRoomForCommit() != nil {
+		return false
+	}
+	outputs, err := w.unprepared()
+	if err != nil || w.o.Prepare(w.staged.finished, w.staged.changes, outputs) != nil {
+		return false // the commit reports the error
+	}
+	for _, f := range w.files {
+		f.prepared = len(f.writing) - f.written
+	}
+	w.staged.reset()
+	w.staged.isDue = true
+	w.isPrepared = true
+	return true
 }
 
 // accountCommit records the result of a commit. It is used like account.
@@ -131,18 +190,13 @@ func (w *Writer) Failure() error {
 	return w.commitErr
 }
 
-// Sync writes the files to disk, so that their records survive a power failure.
-func (w *Writer) Sync() (err error) {
-	var dirty []*os.File
-	w.io.Lock()
+// sync writes the files to disk. Until Close, the spool's checkpoints do that.
+func (w *Writer) sync() (err error) {
 	for _, f := range w.files {
-		if f.isDirty {
-			dirty, f.isDirty = append(dirty, f.open), false
+		if !f.isDirty {
+			continue
 		}
-	}
-	w.io.Unlock()
-	for _, file := range dirty {
-		if failed := spool.SyncFile(file); !errors.Is(failed, syscall.EINVAL) { // it may be a device
+		if failed := spool.SyncFile(f.open); !errors.Is(failed, syscall.EINVAL) { // it may be a device
 			err = errors.Join(err, failed)
 		}
 	}

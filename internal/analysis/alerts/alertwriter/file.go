@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/fileowner"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -46,16 +47,17 @@ type file struct {
 	givesPosition bool   // alert ids are built from the alert's byte offset in this file
 
 	// Guarded by Writer.io.
-	open    *os.File
-	id      fs.FileInfo // identity of the open file
-	path    string
-	opened  time.Time // event time at which the file was opened; used to decide when to rotate it
-	number  int       // number of the current file within its day, starting at 0
-	openErr error     // why the last attempt to rotate or reopen the file failed, or nil
-	writing []byte    // data that is being written to the file; new data goes to waiting
-	written int       // how many bytes of that buffer have reached the file
-	pending records   // summary of the records in f.writing
-	isDirty bool      // written since the last Writer.Sync
+	open     *os.File
+	id       fs.FileInfo // identity of the open file
+	path     string
+	opened   time.Time // event time at which the file was opened; used to decide when to rotate it
+	number   int       // number of the current file within its day, starting at 0
+	openErr  error     // why the last attempt to rotate or reopen the file failed, or nil
+	writing  []byte    // data that is being written to the file; new data goes to waiting
+	written  int       // how many bytes of that buffer have reached the file
+	prepared int       // how many of the following bytes Options.Prepare has got
+	pending  records   // summary of the records in f.writing
+	isDirty  bool      // has been written to
 
 	// Guarded by Writer.mu.
 	size    int64 // file size in bytes, including data that is still buffered
@@ -174,6 +176,9 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 	if err == nil {
 		err = replaceLink(path, filepath.Join(w.o.Dir, f.folder.name, f.link))
 	}
+	if err == nil {
+		err = w.syncDirectories(path)
+	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("open %s: %w", f.link, err), open.Close())
 	}
@@ -187,6 +192,18 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 	if missing != "" { // buffer the newlines that end a partial record; a direct write could fail on a full disk
 		copy(w.extend(f, len(missing)), missing)
 		wakeup.Notify(w.wake)
+	}
+	return nil
+}
+
+// syncDirectories syncs the directories above a file, up to Options.Dir. The spool restores a file's
+// records after a power failure only if the file exists.
+func (w *Writer) syncDirectories(path string) error {
+	for top := filepath.Clean(w.o.Dir); path != top && path != filepath.Dir(path); {
+		path = filepath.Dir(path)
+		if err := openfile.Sync(os.OpenFile, path); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -86,6 +86,8 @@ type Forwarder struct {
 	noting    *os.File // stateFile, while note keeps it open
 	savedSize int      // size of stateFile, if this process has written it
 
+	isNoteUnsynced bool // noting was written since its last sync
+
 	sendLog, readLog, saveLog, lossLog, cutLog, repeatLog, foldLog, ackLog logging.Recurring
 
 	warning sync.Mutex // keeps watch from raising a condition that a delivery has just cleared

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	saveAfterSend = time.Second      // interval between saves after deliveries; a power failure repeats at most this much
+	saveAfterSend = time.Second      // interval between saves after deliveries; a power failure during a backlog repeats at most this much
 	saveAfterRead = 30 * time.Second // interval if nothing was sent; a crash then only causes rereading
 )
 
@@ -140,6 +140,10 @@ func (f *Forwarder) saveIfDue() {
 	} else if f.mustNote {
 		f.note()
 	}
+	if f.atEnd && f.isNoteUnsynced { // there is time for it, and a power failure then repeats nothing
+		f.isNoteUnsynced = false
+		_ = f.noting.Sync() // the next save reports a failing disk
+	}
 }
 
 // stateSize is the size to which a state is padded with spaces, so that note can overwrite it.
@@ -162,6 +166,7 @@ func (f *Forwarder) note() {
 			f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file
 		}
 		if _, err := f.noting.WriteAt(data, 0); err == nil {
+			f.isNoteUnsynced = true
 			return
 		}
 	}
@@ -172,6 +177,7 @@ func (f *Forwarder) closeNoting() {
 	if f.noting != nil {
 		_ = f.noting.Close() // save writes the same state again
 		f.noting = nil
+		f.isNoteUnsynced = false
 	}
 }
 

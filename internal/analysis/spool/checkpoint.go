@@ -1,0 +1,107 @@
+package spool
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"os"
+	"syscall"
+
+	"testudo/internal/platform/openfile"
+)
+
+// This file discards commits once their effects are on disk: the outputs in their files, and the
+// states of the finished records in their segments.
+
+// maxCommitFile is the size from which commits go on in the other file. It is at most an eighth
+// of the spool's limit.
+const maxCommitFile = 128 << 20
+
+// checkpoint discards all commits whose outputs are written.
+func (s *Spool) checkpoint() error {
+	c := &s.commits
+	c.checkpointing.Lock()
+	defer c.checkpointing.Unlock()
+	if err := s.switchCommitFiles(); err != nil {
+		return err
+	}
+	return s.discardPrevious()
+}
+
+// makeRoomForCommit switches to the other commit file if the current one is full. That waits for
+// the disk only if Maintain hasn't kept up.
+func (s *Spool) makeRoomForCommit() error {
+	s.mu.Lock()
+	limit := min(maxCommitFile, s.limit/8)
+	s.mu.Unlock()
+	c := &s.commits
+	c.mu.Lock()
+	shouldSwitch := c.current.end > limit && !c.isPrepared
+	c.mu.Unlock()
+	if !shouldSwitch {
+		return nil
+	}
+	c.checkpointing.Lock()
+	defer c.checkpointing.Unlock()
+	return s.switchCommitFiles()
+}
+
+// switchCommitFiles makes the previous file the current one, if its commits can be discarded. It
+// never separates a prepared commit from the commit that syncs it. The caller holds checkpointing.
+func (s *Spool) switchCommitFiles() error {
+	if err := s.discardPrevious(); err != nil {
+		return err
+	}
+	c := &s.commits
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.previous.end == 0 && !c.isPrepared {
+		c.current, c.previous = c.previous, c.current
+	}
+	return nil
+}
+
+// discardPrevious syncs the effects of the previous file's commits, and empties that file. It
+// keeps them if they alone hold data that isn't written yet. The caller holds checkpointing.
+func (s *Spool) discardPrevious() error {
+	c := &s.commits
+	c.mu.Lock()
+	hasCommits := c.previous.end > 0
+	sizes := maps.Clone(c.previous.sizes)
+	isRepeated := c.current.hasAllOutputs
+	c.mu.Unlock()
+
+	for path, wanted := range sizes {
+		isWritten, err := syncOutput(path, wanted)
+		if err != nil || !isWritten && !isRepeated {
+			return err
+		}
+	}
+	if hasCommits {
+		if err := s.Sync(); err != nil {
+			return err
+		}
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.previous.empty()
+	return nil
+}
+
+// syncOutput syncs an output file, and reports whether it had the wanted size by then. A file that
+// was deleted or compressed needs nothing more.
+func syncOutput(path string, wanted int64) (isWritten bool, err error) {
+	file, info, err := openfile.Regular(os.OpenFile, path)
+	if isGone(err) {
+		return true, nil
+	} else if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	return info.Size() >= wanted, SyncFile(file)
+}
+
+// isGone reports whether an error means that a path no longer names a regular file.
+func isGone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, openfile.ErrNotRegular)
+}

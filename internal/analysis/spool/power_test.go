@@ -1,0 +1,252 @@
+package spool
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"testudo/internal/testkit/check"
+)
+
+// crash opens the spool again without the checkpoint of Close.
+func (r *rig) crash(meanwhile func()) {
+	r.t.Helper()
+	r.commits.close()
+	r.restart(meanwhile)
+}
+
+// unsyncable returns a file that takes every write, and fails every sync.
+func unsyncable(t *testing.T) *os.File {
+	file, err := os.OpenFile(os.DevNull, os.O_RDWR, 0)
+	check.Must(t, err)
+	t.Cleanup(func() { file.Close() })
+	return file
+}
+
+// analyser copies each event to a file, as the alert writer does.
+type analyser struct {
+	*rig
+	alerts    string
+	unwritten []byte
+}
+
+func newAnalyser(t *testing.T, limit int64) *analyser {
+	a := &analyser{rig: newRig(t, limit)}
+	a.alerts = filepath.Join(a.o.Home, "alerts")
+	check.Must(t, os.WriteFile(a.alerts, nil, 0o640))
+	return a
+}
+
+func (a *analyser) analyse(limit int, isFinal bool) {
+	messages, tickets := a.take(limit)
+	start := len(a.unwritten)
+	for _, m := range messages {
+		a.unwritten = append(a.unwritten, m+"\n"...)
+	}
+	store := a.Prepare
+	if isFinal {
+		store, start = a.Commit, 0
+	}
+	size := len(a.read(a.alerts))
+	check.Must(a.t, store(tickets, nil, []Output{{a.alerts, int64(size + start), a.unwritten[start:]}}))
+}
+
+func (a *analyser) write() {
+	check.Must(a.t, os.WriteFile(a.alerts, append(a.read(a.alerts), a.unwritten...), 0o640))
+	a.unwritten = nil
+}
+
+// A power failure leaves the segment as it was at any time since its last sync, and cuts or zeroes
+// the alerts since the last checkpoint. Every synced event still has exactly one alert.
+func TestRecover_PowerFailure(t *testing.T) {
+	rapid.Check(t, func(c *rapid.T) {
+		a := newAnalyser(t, 4<<20)
+		path := a.path("000000.events")
+		want := []string{"a 0"}
+		a.add(want...)
+		check.Must(t, a.Sync())
+		versions := [][]byte{a.read(path)}
+		syncedAlerts := 0
+		for range rapid.IntRange(1, 12).Draw(c, "steps") {
+			switch rapid.SampledFrom([]string{"add", "prepare", "commit", "write", "maintain"}).Draw(c, "step") {
+			case "add":
+				want = append(want, fmt.Sprint("a ", len(want)))
+				check.Must(t, a.SyncAfter(func() error { return a.Add(t.Context(), []byte(want[len(want)-1])) }))
+				versions = nil
+			case "prepare":
+				a.analyse(1, false)
+			case "commit":
+				a.analyse(2, true)
+			case "write":
+				a.analyse(2, true)
+				a.write()
+			case "maintain":
+				a.Maintain()
+				versions, syncedAlerts = nil, len(a.read(a.alerts))
+			}
+			versions = append(versions, a.read(path))
+		}
+
+		alerts := a.read(a.alerts)
+		alerts = alerts[:rapid.IntRange(syncedAlerts, len(alerts)).Draw(c, "size")]
+		hole := alerts[rapid.IntRange(syncedAlerts, len(alerts)).Draw(c, "hole"):]
+		clear(hole[:rapid.IntRange(0, len(hole)).Draw(c, "zeros")])
+		segment := versions[rapid.IntRange(0, len(versions)-1).Draw(c, "version")]
+		a.crash(func() { check.Must(t, os.WriteFile(path, segment, 0o640), os.WriteFile(a.alerts, alerts, 0o640)) })
+		a.unwritten = nil
+		a.analyse(100, true)
+		a.write()
+		if got := string(a.read(a.alerts)); got != strings.Join(want, "\n")+"\n" {
+			c.Fatalf("got the alerts %q for the events %q", got, want)
+		}
+	})
+}
+
+func TestCommit_FinishesNothingBeforeItIsOnDisk(t *testing.T) {
+	a := newAnalyser(t, 4<<20)
+	a.add("a 1", "a 2")
+	a.analyse(1, false)
+	_, tickets := a.take(1)
+	file := a.commits.current.open
+	a.commits.current.open = unsyncable(t)
+	outputs := []Output{{a.alerts, 0, []byte("a 1\na 2\n")}}
+	if err := a.Commit(tickets, nil, outputs); err == nil || a.Statistics().Unfinished != 2 {
+		t.Errorf("got %v, and %+v", err, a.Statistics())
+	}
+	a.commits.current.open = file
+	check.Must(t, a.Commit(tickets, nil, outputs))
+	if n := a.Statistics().Unfinished; n > 0 {
+		t.Errorf("%d events are unfinished", n)
+	}
+}
+
+func TestCommit_SyncsPositionsFirst(t *testing.T) {
+	a := newAnalyser(t, 4<<20)
+	check.Must(t, a.AddAt(t.Context(), []byte("a 1"), "log", []byte("1")))
+	before := a.syncs.begun
+	for range 2 {
+		a.analyse(1, true)
+		a.add("b 1")
+	}
+	if syncs := a.syncs.begun - before; syncs != 1 {
+		t.Errorf("got %d syncs", syncs)
+	}
+}
+
+func TestPrepare_KeepsTheRulesMemory(t *testing.T) {
+	for _, isCommitted := range []bool{false, true} {
+		r := newRig(t, 4<<20)
+		check.Must(t, r.SaveMemory([]byte("0")), r.Prepare(nil, []byte("1"), nil), r.Prepare(nil, []byte("2"), nil))
+		if isCommitted {
+			check.Must(t, r.Commit(nil, nil, nil))
+			r.Maintain()
+		}
+		r.crash(nil)
+		var restored []byte
+		check.Must(t, r.LoadMemory(func(frame []byte) error { restored = append(restored, frame...); return nil }))
+		if string(restored) != "012" {
+			t.Errorf("got %q", restored)
+		}
+	}
+}
+
+func TestCommit_FilesAreBounded(t *testing.T) {
+	const limit, size = 4 << 20, 100 << 10
+	a := newAnalyser(t, limit)
+	total := func() int { return len(a.read(a.path(commitFiles[0]))) + len(a.read(a.path(commitFiles[1]))) }
+	for range 30 {
+		a.add("a " + strings.Repeat("x", size))
+		a.analyse(1, true)
+		a.write()
+	}
+	if total() > 2*(limit/8+2*size) {
+		t.Errorf("without Maintain, the commits take %d bytes", total())
+	}
+	for range 3 {
+		a.Maintain()
+	}
+	if total() > 2*spareBytes {
+		t.Errorf("after the flood, the commits take %d bytes", total())
+	}
+	a.crash(func() { check.Must(t, os.Truncate(a.alerts, 0)) })
+	if alerts := a.read(a.alerts); len(alerts) > 0 {
+		t.Errorf("%d bytes of deleted alerts are back", len(alerts))
+	}
+}
+
+func TestRecover_Version1(t *testing.T) {
+	a := newAnalyser(t, 4<<20)
+	body := order.AppendUint64(order.AppendUint64(nil, 7), 0)
+	body = append(order.AppendUint64(body, 6), "alerts"...)
+	body = append(order.AppendUint64(order.AppendUint64(body, 0), 4), "a 1\n"...)
+	rest := append(order.AppendUint64(nil, uint64(len(body))), body...)
+	commit := append(order.AppendUint32([]byte(commitMagicV1), crc32.Checksum(rest, castagnoli)), rest...)
+	leftover := bytes.Clone(commit)
+	a.restart(func() { check.Must(t, os.WriteFile(a.path("commit.1"), slices.Concat(commit, leftover), 0o640)) })
+	if got := string(a.read(a.alerts)); got != "a 1\n" || len(parseCommits(slices.Concat(commit, leftover))) != 1 {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestSync_CallersShareOne(t *testing.T) {
+	r := newRig(t, 4<<20)
+	before := r.syncs.begun
+	const callers = 50
+	var added, synced sync.WaitGroup
+	added.Add(callers)
+	r.maintaining.Lock() // a sync is under way
+	for range callers {
+		synced.Go(func() {
+			check.Must(t, r.SyncAfter(func() error {
+				defer added.Done()
+				return r.Add(t.Context(), []byte("a 1"))
+			}))
+		})
+	}
+	added.Wait()
+	check.Eventually(t, "all callers wait", func() bool { return goroutinesIn("(*Spool).Sync(") == callers })
+	r.maintaining.Unlock()
+	synced.Wait()
+	if syncs := r.syncs.begun - before; syncs != 1 || r.segments[0].isDirty {
+		t.Errorf("got %d syncs", syncs)
+	}
+}
+
+// goroutinesIn counts the goroutines that wait for a mutex within a function.
+func goroutinesIn(function string) (count int) {
+	stacks := make([]byte, 1<<20)
+	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
+		if strings.Contains(stack, "[sync.Mutex.Lock") && strings.Contains(stack, function) {
+			count++
+		}
+	}
+	return count
+}
+
+func TestSyncAfter_LearnsOfAnotherCallersFailure(t *testing.T) {
+	r := newRig(t, 4<<20)
+	err := r.SyncAfter(func() error {
+		r.add("a 1")
+		file := r.mark.file
+		r.mark.file = unsyncable(t)
+		r.Maintain()
+		r.mark.file = file
+		return nil
+	})
+	if all := r.o.Health.All(); err == nil || len(all) != 1 || all[0].Name != notSynced.Name {
+		t.Errorf("got %v, and the conditions %+v", err, all)
+	}
+	r.Maintain()
+	if err := r.SyncAfter(func() error { return nil }); err != nil || len(r.o.Health.All()) > 0 {
+		t.Errorf("got %v, and the conditions %+v", err, r.o.Health.All())
+	}
+}
