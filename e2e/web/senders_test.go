@@ -107,8 +107,20 @@ func TestSenders_SurviveKillAndRestore(t *testing.T) {
 	check.Must(t, worker.Kill())
 	check.Must(t, master.Start())
 	check.Must(t, master.WaitReady(e2e.Within(t, time.Minute)))
-	postAs(t, master, removed, events, "a", 401)
 	postAs(t, master, token, events, "a", 200)
+
+	// A shipper that keeps trying is a finding, until it has a valid token.
+	isNamed := func() bool {
+		text, _ := master.Run(e2e.Within(t, time.Minute), "", "status")
+		return strings.Contains(strings.Join(strings.Fields(text), " "), "Sender old at 127.0.0.1 keeps sending")
+	}
+	check.Eventually(t, "status names the removed sender", func() bool {
+		postAs(t, master, removed, events, "a", 401)
+		return isNamed()
+	})
+	added, _ := master.Run(e2e.Within(t, time.Minute), "", "senders", "add", "old") // it also names the killed worker
+	postAs(t, master, findToken(added), events, "a", 200)
+	check.Eventually(t, "the finding ends", func() bool { return !isNamed() })
 }
 
 // BenchmarkSenders measures lines a second from one sender, through TLS and gzip until they are

@@ -76,7 +76,7 @@ func (m *Master) Handle(ctx context.Context, r Request) (report Report, err erro
 	switch r.Op {
 	case OpList:
 	case OpAdd, OpRenew:
-		report.Token = newSecret()
+		report.Token = newSecret(r.Name)
 		err = m.change(ctx, func(all tokens) error { return r.add(all, hashOf(report.Token)) })
 	case OpRemove, OpRemoveOld:
 		err = m.change(ctx, r.remove)

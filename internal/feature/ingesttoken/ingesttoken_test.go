@@ -2,6 +2,7 @@ package ingesttoken
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -101,9 +102,9 @@ func TestWorker_RefusesOnlyWhenCertain(t *testing.T) {
 		first := m.do(OpAdd, "a")
 		w.want(first.Token, nil)
 		for range checksPerSecond {
-			w.want(newSecret(), httpinput.ErrToken)
+			w.want(newSecret("a"), httpinput.ErrToken)
 		}
-		w.want(newSecret(), errUncertain)
+		w.want(newSecret("a"), errUncertain)
 		stop()
 
 		second := m.do(OpRenew, "a")
@@ -146,6 +147,42 @@ func TestRestore_KeepsRemovals(t *testing.T) {
 		newDisk.connect(w)
 		newDisk.want(removed, httpinput.ErrToken)
 		newDisk.want(kept, nil)
+
+		newDisk.do(OpAdd, "c")
+		for _, n := range []*testNode{newDisk, w} {
+			if e := n.ended(removed); e.Name != "a" || e.Removed.IsZero() || e.HasSuccessor {
+				t.Errorf("the removed token: %+v", *e)
+			}
+			if e := n.ended(newer); e.Name != "c" || !e.Removed.IsZero() || !e.HasSuccessor {
+				t.Errorf("the token that is newer than the backup: %+v", *e)
+			}
+			if e := n.ended(tokenPrefix + rand.Text()); e == nil || e.Name != "" {
+				t.Errorf("a token of 0.4: %v", e)
+			}
+			if e := n.ended(tokenPrefix + "guess"); e != nil {
+				t.Errorf("a guess: %+v", *e)
+			}
+		}
+	})
+}
+
+func (n *testNode) ended(secret string) *httpinput.EndedToken {
+	_, err := n.Table.Identify(n.t.Context(), secret)
+	ended, _ := errors.AsType[*httpinput.EndedToken](err)
+	return ended
+}
+
+func FuzzParseSecret(f *testing.F) {
+	f.Add("billing.eu-1")
+	f.Add(strings.Repeat("a", 64))
+	f.Add("a\n<b>")
+	f.Fuzz(func(t *testing.T, text string) {
+		if name, _ := parseSecret(text); name != "" && !validName.MatchString(name) {
+			t.Errorf("the token %q has the name %q", text, name)
+		}
+		if name, _ := parseSecret(newSecret(text)); validName.MatchString(text) && name != text || name != "" && name != text {
+			t.Errorf("the name %q becomes %q", text, name)
+		}
 	})
 }
 

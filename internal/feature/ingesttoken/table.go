@@ -74,19 +74,35 @@ func (t *Table) consult(ctx context.Context, j judge) {
 func (t *Table) Identify(ctx context.Context, secret string) (httpinput.Sender, error) {
 	hash := hashOf(secret)
 	t.mu.Lock()
-	found, isKnown := t.tokens[hash]
+	all := t.tokens
 	isWrong := t.judge
 	t.mu.Unlock()
+	found, isKnown := all[hash]
 	switch {
 	case isKnown && found.isValid():
 		return found.Sender, nil
-	case isKnown || !strings.HasPrefix(secret, tokenPrefix):
-		return found.Sender, httpinput.ErrToken
+	case isKnown:
+		return found.Sender, all.ended(hash, found.Name)
+	case !strings.HasPrefix(secret, tokenPrefix):
+		return httpinput.Sender{}, httpinput.ErrToken
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	if isWrong != nil && t.checks.Allow() && (*isWrong)(ctx, hash) {
-		return httpinput.Sender{}, httpinput.ErrToken
+	isCertain := isWrong != nil && t.checks.Allow() && (*isWrong)(ctx, hash)
+	if !isCertain {
+		return httpinput.Sender{}, errUncertain
 	}
-	return httpinput.Sender{}, errUncertain
+	if name, isWellFormed := parseSecret(secret); isWellFormed {
+		return httpinput.Sender{}, all.ended(hash, name)
+	}
+	return httpinput.Sender{}, httpinput.ErrToken
+}
+
+// ended returns the error for a removed or unknown token of the named sender.
+func (ts tokens) ended(hash, name string) error {
+	ended := &httpinput.EndedToken{Hash: hash, Name: name, HasSuccessor: len(ts.of(name)) > 0}
+	if t, isKnown := ts[hash]; isKnown {
+		ended.Removed = time.UnixMilli(t.Removed)
+	}
+	return ended
 }

@@ -8,6 +8,7 @@ import (
 	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
+	"encoding/base32"
 	"encoding/hex"
 	"fmt"
 	"maps"
@@ -41,7 +42,30 @@ func (t token) isValid() bool { return t.Removed == 0 }
 // tokens maps the hashes of tokens to their records.
 type tokens map[string]token
 
-func newSecret() string { return tokenPrefix + rand.Text() }
+// newSecret returns a token: tokenPrefix, random characters, '_' and the encoded name of its sender.
+// The name grants nothing. It lets a cluster that has lost the token's record say whose logs it refuses.
+func newSecret(name string) string {
+	return tokenPrefix + rand.Text() + "_" + nameEncoding.EncodeToString([]byte(name))
+}
+
+var (
+	nameEncoding = base32.StdEncoding.WithPadding(base32.NoPadding)
+	// secretForm also matches the tokens of 0.4, which have no name.
+	secretForm = lazyregexp.New(`^` + tokenPrefix + `[A-Z2-7]{26}(?:_([A-Z2-7]{1,103}))?$`)
+)
+
+// parseSecret returns the name in a token, or "" if it has no valid one.
+func parseSecret(secret string) (name string, isWellFormed bool) {
+	match := secretForm.FindStringSubmatch(secret)
+	if match == nil {
+		return "", false
+	}
+	decoded, err := nameEncoding.DecodeString(match[1])
+	if err != nil || !validName.MatchString(string(decoded)) {
+		return "", true
+	}
+	return string(decoded), true
+}
 
 // hashOf needs no salt or stretching, because a token has 128 random bits.
 func hashOf(secret string) string {

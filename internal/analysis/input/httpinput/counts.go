@@ -109,7 +109,7 @@ func (in *Input) countRefusal(sender string, from netip.Addr, r refusal) {
 	}
 	t.add(sender, Counts{Refused: 1, LastRefusal: time.Now(), Cause: r.cause})
 	if r.status == http.StatusUnauthorized || r.status == http.StatusMethodNotAllowed {
-		return // strangers and health checks must not raise a warning
+		return // strangers and health checks must not raise this warning
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -120,13 +120,16 @@ func (in *Input) countRefusal(sender string, from netip.Addr, r refusal) {
 	})
 }
 
-// Run clears the warning about refused batches when it has expired, until ctx ends.
+// Run clears the warnings that have expired, until ctx ends. It then waits for the
+// batches that are still being written.
 func (in *Input) Run(ctx context.Context) error {
+	defer in.writers.Wait()
 	t := &in.tally
 	for lifecycle.WaitTick(ctx, 10*time.Second) {
 		t.mu.Lock()
 		t.warning.Update(time.Now(), t.invalid, nil) // the count hasn't grown, so no description is needed
 		t.mu.Unlock()
+		in.triers.expire()
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-// Package httpinput takes batches of logs over HTTP, and acknowledges each once it is in the spool
+// Package httpinput takes batches of logs over HTTP, and acknowledges each once it is on disk
 // (docs/reference/http-input.md).
 //
 // A batch is parsed twice: first to check and measure it, and then to store it. So a bad batch is
@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 
 	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/admit"
@@ -35,12 +36,20 @@ type Sender struct {
 // ErrToken means that a token is certainly invalid.
 var ErrToken = errors.New("the token is wrong, or its sender was removed; 'testudo senders add NAME' makes a token")
 
+// Spool stores events; see spool.Spool.
+type Spool interface {
+	Pace(ctx context.Context, message []byte) error
+	Add(ctx context.Context, message []byte) error
+	SyncAfter(add func() error) error
+	Statistics() spool.Statistics
+}
+
 // Config configures an Input.
 type Config struct {
-	// Identify returns the owner of a token, or ErrToken with any former owner. Another error
-	// means that this node can't tell at present.
+	// Identify returns the owner of a token, or ErrToken with any former owner. That may be an
+	// *EndedToken. Another error means that this node can't tell at present.
 	Identify func(ctx context.Context, token string) (Sender, error)
-	Spool    *spool.Spool // nil if the analysis is external
+	Spool    Spool // nil if the analysis is external
 
 	Health  *status.Board // may be nil, like Metrics
 	Metrics *status.Registry
@@ -53,7 +62,9 @@ type Input struct {
 	maxMemory int64
 	memory    admit.Quota[string] // the bodies in memory, by sender
 	storing   admit.Quota[string] // the large batches that are on their way into the spool
+	writers   sync.WaitGroup      // see store; memory bounds their number
 	tally     tally
+	triers    triers
 }
 
 // New returns an Input.
@@ -62,6 +73,7 @@ func New(cfg Config) *Input {
 		cfg:       cfg,
 		maxMemory: max(gctune.Fit[int64](4*maxBody), 2*maxBody),
 		tally:     tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
+		triers:    triers{health: cfg.Health, all: map[trierKey]*trier{}},
 	}
 }
 
@@ -84,7 +96,10 @@ func (in *Input) Answer(r Request) Answer {
 	sender, err := in.cfg.Identify(r.HTTP.Context(), tokenOf(r.HTTP))
 	if err == nil {
 		r.Accepted()
+		in.triers.noteSuccess(sender.Name, r.From)
 		events, err = in.take(r, sender)
+	} else if ended, ok := errors.AsType[*EndedToken](err); ok {
+		in.triers.noteTry(ended, r.From)
 	}
 	if err != nil {
 		refused := refusalOf(err)
@@ -113,20 +128,26 @@ func (in *Input) take(r Request, sender Sender) (int, error) {
 	case in.cfg.Spool == nil:
 		return 0, errors.New("this node leaves the analysis to wazuh-analysisd, which acknowledges nothing; send to another node")
 	}
-	body := buffer{in: in, sender: sender.Name}
-	defer body.release()
-	if err := body.read(r); err != nil {
+	body := &buffer{in: in, sender: sender.Name}
+	parse, checked, err := readBatch(r, sender, body)
+	if err != nil || checked.events == 0 {
+		body.release()
 		return 0, err
+	}
+	return checked.events, in.store(r.HTTP.Context(), sender, parse, checked.bytes, body.release)
+}
+
+// readBatch reads a request's batch into body, and checks it. The writer has counted its events and bytes.
+func readBatch(r Request, sender Sender, body *buffer) (batch, *writer, error) {
+	if err := body.read(r); err != nil {
+		return nil, nil, err
 	}
 	parse, err := batchOf(r.HTTP, body.data)
 	if err != nil {
-		return 0, err
+		return nil, nil, err
 	}
 	checked := newWriter(sender, func([]byte) error { return nil })
-	if err := parse(checked); err != nil || checked.events == 0 {
-		return 0, err
-	}
-	return checked.events, in.store(r.HTTP.Context(), sender, parse, checked.bytes)
+	return parse, checked, parse(checked)
 }
 
 // batch passes the events of a body to a writer. Each call passes the same events.

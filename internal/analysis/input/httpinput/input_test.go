@@ -10,9 +10,11 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/iotest"
 	"testing/synctest"
+	"time"
 
 	"testudo/internal/analysis/spool"
 	"testudo/internal/platform/status"
@@ -128,5 +130,52 @@ func TestAnswer_AnOversizedBatchLeavesRoomForOthers(t *testing.T) {
 		in := newInput(t)
 		want(t, post(in, "a", kilobytes(2000)), 503, "took only the first") // nothing is analysed here
 		want(t, post(in, "b", kilobytes(100)), 200, "")
+	})
+}
+
+// slowSpool is a spool whose syncs end when they get their result.
+type slowSpool struct {
+	Spool
+	results chan error
+}
+
+func (s slowSpool) SyncAfter(add func() error) error {
+	if err := s.Spool.SyncAfter(add); err != nil {
+		return err
+	}
+	return <-s.results
+}
+
+func TestAnswer_WaitsForTheDisk(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		in := newInput(t)
+		began := time.Now()
+		want(t, post(in, "a", kilobytes(1)), 200, "")
+		if waited := time.Since(began); waited > 0 {
+			t.Errorf("a lone request waits %v for a timer", waited)
+		}
+
+		disk := slowSpool{in.cfg.Spool, make(chan error)}
+		in.cfg.Spool = disk
+		for result, status := range map[error]int{nil: 200, syscall.EIO: 503} {
+			answers := make(chan Answer, 1)
+			go func() { answers <- post(in, "a", kilobytes(1)) }()
+			synctest.Wait()
+			if len(answers) > 0 {
+				t.Fatal("the answer precedes the sync")
+			}
+			disk.results <- result
+			want(t, <-answers, status, "")
+		}
+
+		want(t, post(in, "a", kilobytes(1)), 503, "disk didn't take")
+		if waited := time.Since(began); waited != turnTime+syncTime || in.memory.Total().Requests != 1 {
+			t.Errorf("the request gives up after %v, and %+v is charged", waited, in.memory.Total())
+		}
+		disk.results <- nil
+		in.writers.Wait()
+		if c := in.Counts()["a"]; c.Events != 2 || c.Deferred != 2 || in.memory.Total().Requests > 0 {
+			t.Errorf("got %+v, and %+v is charged", c, in.memory.Total())
+		}
 	})
 }

@@ -2,6 +2,7 @@ package httpinput
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"time"
@@ -13,23 +14,52 @@ const (
 	// turnTime is how long a batch waits for its sender's backlog to shrink. Shippers time out after
 	// five seconds or more.
 	turnTime = 3 * time.Second
-	// storeTime is how long an admitted batch may wait for room.
+	// storeTime is how long a paced batch may wait for room.
 	storeTime = 5 * time.Minute
+	// syncTime is how long the disk may take for a batch, plus a second for each slowDisk bytes.
+	syncTime = 10 * time.Second
+	slowDisk = 2 << 20
 	// smallBatch is the size that may go into the spool unchecked, like one read from an agent.
 	smallBatch = 64 << 10
 )
 
-var errBehind = refuse(http.StatusTooManyRequests, "the analysis is behind, and the spool has no room for this sender; try again")
+var (
+	errBehind  = refuse(http.StatusTooManyRequests, "the analysis is behind, and the spool has no room for this sender; try again")
+	errStalled = errors.New("this node's disk didn't take the batch in time; try again, which may repeat some events")
+)
 
-// store adds a checked batch of size bytes to the spool.
-func (in *Input) store(ctx context.Context, sender Sender, parse batch, size int64) error {
+// store returns once a checked batch of size bytes is on disk. Nothing interrupts a write to a
+// hanging disk, so another goroutine writes. It calls done when it no longer needs the batch.
+func (in *Input) store(ctx context.Context, sender Sender, parse batch, size int64, done func()) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
+	diskTime := syncTime + time.Duration(size/slowDisk)*time.Second
+	deadline := time.NewTimer(turnTime + diskTime)
+	defer deadline.Stop()
+
+	result := make(chan error, 1)
+	in.writers.Go(func() {
+		err := in.write(ctx, sender, parse, size, func() { deadline.Reset(storeTime + diskTime) })
+		done()
+		result <- err
+	})
+	select {
+	case err := <-result:
+		return err
+	case <-deadline.C:
+		return errStalled
+	}
+}
+
+// write adds a batch to the spool, and syncs it. It calls extend if the batch has to wait for the analysis.
+func (in *Input) write(ctx context.Context, sender Sender, parse batch, size int64, extend func()) error {
 	isPaced, release, err := in.admit(ctx, sender, size)
 	if err != nil {
 		return err
 	}
-	defer release()
+	if isPaced {
+		extend()
+	}
 	w := newWriter(sender, func(message []byte) error {
 		if isPaced {
 			if err := in.cfg.Spool.Pace(ctx, message); err != nil {
@@ -38,10 +68,13 @@ func (in *Input) store(ctx context.Context, sender Sender, parse batch, size int
 		}
 		return in.cfg.Spool.Add(ctx, message)
 	})
-	if err := parse(w); err != nil {
-		return fmt.Errorf("the spool took only the first %d events, which a retry repeats: %w", w.events, err)
-	}
-	return nil
+	return in.cfg.Spool.SyncAfter(func() error {
+		defer release()
+		if err := parse(w); err != nil {
+			return fmt.Errorf("the spool took only the first %d events, which a retry repeats: %w", w.events, err)
+		}
+		return nil
+	})
 }
 
 // admit reserves room for a whole batch, so that a refusal stores nothing. Large batches leave a
