@@ -21,6 +21,9 @@ func managerFunctions(b *base, state nodeState, calls dapi.Caller) (manager *man
 		Check:   func(ctx context.Context, text []byte) []config.Problem { return preflight.CheckConf(ctx, b.cfg, text) },
 		Section: func(component, name string) (any, bool) { return activeSection(b, manager, component, name) },
 	}
+	if b.plan.Embeds(config.AnalysisService) {
+		cfg.Spool = func() managerapi.Spool { return state.analyser().Spool() }
+	}
 	return managerapi.New(cfg)
 }
 

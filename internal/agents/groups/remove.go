@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/deletemark"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 )
 
 // ErrFilesLeft is returned if a group was removed but some of its files couldn't be deleted.
@@ -71,6 +72,9 @@ func (r remover) remove(name string) (err error) {
 	deletemark.Announce(r.home, at)
 	aside, err := r.setAside(at)
 	if err != nil {
+		return err
+	}
+	if err := openfile.Sync(r.home.OpenFile, layout.SharedDir); err != nil {
 		return err
 	}
 	if err := r.removeAll(aside); err != nil {

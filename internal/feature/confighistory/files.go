@@ -22,6 +22,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sorted"
 )
 
@@ -113,10 +114,13 @@ func (f *Files) write(name string, content []byte) error {
 		if isBelow(name, []string{layout.ListsDir}) {
 			_ = f.Home.Remove(name + ".cdb") // only Wazuh's analysis compiles lists
 		}
-		if err := f.Home.Remove(name); !errors.Is(err, fs.ErrNotExist) {
+		err := f.Home.Remove(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		} else if err != nil || isImported(name) {
 			return err
 		}
-		return nil
+		return openfile.Sync(f.Home.OpenFile, path.Dir(name))
 	}
 	if err := atomicfile.MakeDirs(f.Home, path.Dir(name), 0o770); err != nil {
 		return err

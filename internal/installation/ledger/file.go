@@ -8,10 +8,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"path"
 	"time"
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/statefile"
 )
@@ -175,7 +177,7 @@ func (f *tableFile) remove() error {
 		return err
 	}
 	_ = f.home.Remove(f.table.ChangesPath()) // nobody reads it without the table's file
-	return nil
+	return openfile.Sync(f.home.OpenFile, path.Dir(f.table.Path()))
 }
 
 // update writes the changes of a table whose files have the given records.

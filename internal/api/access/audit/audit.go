@@ -67,7 +67,7 @@ type Log struct {
 	waiting                        atomic.Int64 // about how many events the queue holds
 	unqueued                       atomic.Int64 // the events that the queue couldn't take
 
-	fileFailures, queueFailures logging.Recurring
+	fileFailures, queueFailures, syncFailures logging.Recurring
 }
 
 // Open opens the audit log of a home. The caller must call Run, Deliver and Close.
@@ -127,17 +127,18 @@ func (l *Log) Record(e Entry) {
 	finished := lineOf(e)
 	l.write(finished)
 	if isEvent {
-		l.finish(&slot{home: l.home}, finished, maxWaiting)
+		isGranted := e.isLogin() && e.Status == http.StatusOK
+		l.finish(&slot{home: l.home, isDurable: isGranted}, finished, maxWaiting)
 	}
 }
 
 // Begin announces a change that is about to be made. The caller must call end with the completed
-// entry. If the process dies before that, the event has the outcome Unknown.
+// entry, which syncs its event. If the process dies before that, the event has the outcome Unknown.
 func (l *Log) Begin(e Entry) (end func(Entry)) {
 	if l == nil {
 		return func(Entry) {}
 	}
-	s := &slot{home: l.home}
+	s := &slot{home: l.home, isDurable: true}
 	if e.isEvent() {
 		e.Outcome = Unknown
 		_ = l.queue(s, lineOf(e), maxWaitingChanges) // end tries again
@@ -178,6 +179,13 @@ func (l *Log) finish(s *slot, entry line, limit int64) {
 		return
 	}
 	l.queueFailures.Recovered(l.cfg.Log, "Logins and changes raise alerts again.")
+	if !s.isDurable {
+		return
+	}
+	if err := s.sync(); err != nil {
+		const text = "Can't sync the record of a login or change; a power failure could lose it. Check the disk."
+		l.syncFailures.Fail(l.cfg.Log, slog.LevelError, text, slog.Any("error", err))
+	}
 }
 
 // Run rotates the file at midnight and periodically records how many entries were only counted,

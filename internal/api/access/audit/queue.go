@@ -27,6 +27,8 @@ type slot struct {
 	home confine.Dir
 	name string
 	file *os.File // nil before the first write
+
+	isDurable bool // Log.finish syncs it, because an answer acknowledges its login or change
 }
 
 // write appends a line. It creates the file first if that is necessary.

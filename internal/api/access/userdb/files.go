@@ -9,6 +9,7 @@ import (
 	"testudo/internal/installation/home"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/confine"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -65,7 +66,10 @@ func (s *Store) remove(name string) error {
 	case s.isElsewhere(name):
 		return s.writeFile(name, nil, 0)
 	}
-	return os.Remove(s.path(name))
+	if err := os.Remove(s.path(name)); err != nil {
+		return err
+	}
+	return openfile.Sync(os.OpenFile, s.path(path.Dir(name)))
 }
 
 // setAside preserves a file under its name plus replacedSuffix. The caller then rewrites or

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"path"
 	"slices"
 	"time"
@@ -17,7 +16,6 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/unixsock"
 )
 
 // This file has the functions that pass events to the analysis
@@ -163,45 +161,4 @@ func editMember(value json.RawMessage, edit func(json.RawMessage) (json.RawMessa
 		err = object.Set(names[0], member)
 	}
 	return object.JSON(), err
-}
-
-type eventsArgs struct {
-	Events []string `json:"events" required:"true"`
-}
-
-// sendEvents implements send_event_to_analysisd. All events share one deadline, so a
-// stalled analysis delays the request by at most Config.SocketTimeout.
-func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (result.Result, error) {
-	if !c.Permissions.Allows(eventIngest, noResource+":*") {
-		return nil, rbac.Denied(noResource)
-	}
-	note := func(reason string) {
-		a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
-	}
-	socket := unixsock.OneWayClient{Path: a.path(layout.EventSocket)}
-	if err := socket.Connect(); err != nil {
-		note("API event not sent")
-		return nil, errcode.Wrap(errcode.QueueUnreachable, layout.EventSocket, err)
-	}
-	defer socket.Close()
-	deadline := time.Now().Add(a.cfg.SocketTimeout)
-
-	r := &result.Affected{ // the misspellings are Wazuh's
-		AllMsg: "All events were forwarded to analisysd", SomeMsg: "Some events were forwarded to analisysd",
-		NoneMsg: "No events were forwarded to analisysd",
-	}
-	tooLarge := errcode.New(errcode.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
-	unsent := &errcode.Error{Code: errcode.SocketIO, Class: errcode.ClassBadRequest, Extra: layout.EventSocket + " is full or closed"}
-	for _, event := range args.Events {
-		if len(eventHeader)+len(event) > maxEventBytes {
-			r.Fail(tooLarge, errcode.TextID(event))
-			note("API event too long")
-		} else if err := socket.Send(ctx, []byte(eventHeader+event), time.Until(deadline)); err != nil {
-			r.Fail(unsent, errcode.TextID(event))
-			note("API event not sent")
-		} else if err := r.Add(event); err != nil {
-			return nil, err
-		}
-	}
-	return r, nil
 }

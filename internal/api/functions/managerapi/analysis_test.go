@@ -1,6 +1,8 @@
 package managerapi
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -95,5 +97,37 @@ func TestSendEvents(t *testing.T) {
 	}
 	if strings.Count(log.String(), `reason="API event not sent"`) != 1 {
 		t.Errorf("log: %s", &log)
+	}
+}
+
+// fakeSpool notes its calls. Its syncs fail with err.
+type fakeSpool struct {
+	calls []string
+	err   error
+}
+
+func (*fakeSpool) Pace(context.Context, []byte) error { return nil }
+
+func (s *fakeSpool) Add(_ context.Context, message []byte) error {
+	s.calls = append(s.calls, string(message))
+	return nil
+}
+
+func (s *fakeSpool) SyncAfter(add func() error) error {
+	err := add()
+	s.calls = append(s.calls, "sync")
+	return errors.Join(err, s.err)
+}
+
+func TestSendEvents_AnswersAfterTheSync(t *testing.T) {
+	h, spool := newFixture(t), &fakeSpool{}
+	h.build(Config{Spool: func() Spool { return spool }})
+	o := h.call(sendEvents, `{"events": ["a", "b"]}`)
+	if o.Result.(*result.Affected).Total != 2 || !slices.Equal(spool.calls, []string{eventHeader + "a", eventHeader + "b", "sync"}) {
+		t.Errorf("got %s after %q", o.JSON(), spool.calls)
+	}
+	spool.err = errors.New("input/output error")
+	if o := h.call(sendEvents, `{"events": ["a"]}`); o.Result != nil || h.failure(o).Code != errcode.SocketIO {
+		t.Errorf("after a failed sync: %s", o.JSON())
 	}
 }

@@ -70,6 +70,9 @@ type Config struct {
 	// serving their socket; for others, "replaced" is false. Section may be nil.
 	Section func(component, name string) (section any, replaced bool)
 
+	// Spool returns the store for POST /events. It is nil if the analysis is external.
+	Spool func() Spool
+
 	VirusTotalURL string // URL for checking the VirusTotal keys in an upload; defaults to the real service
 
 	// SocketTimeout limits one exchange with a daemon. The default is 30 s.
