@@ -503,6 +503,7 @@ paths:
       summary: Get an agent's key
       description: >-
         Returns the key in the form that an agent imports. Whoever has it can pose as the agent.
+        `agent:read_key` follows `agent:read` unless a policy names it; the role `analyst` lacks it.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -515,7 +516,7 @@ paths:
         "429": {$ref: "#/components/responses/TooManyRequests"}
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
-      x-actions: ["agent:read"]
+      x-actions: ["agent:read", "agent:read_key"]
       x-errors: [4000]
       x-item-errors: [1013, 1014, 1121, 1403, 1405, 1406, 1407, 1408, 1409, 1411, 1412, 1701, 1703, 1724, 2003, 2004, 2005, 2006, 2007, 2009, 4000]
       x-calls:
@@ -12808,6 +12809,9 @@ x-action-catalogue:
     resources: ["*:*"]
   agent:read:
     description: Read agents, their keys, configuration, statistics and alerts
+    resources: ["agent:id", "agent:group"]
+  agent:read_key:
+    description: Read the keys of agents. It follows agent:read, except in the role analyst
     resources: ["agent:id", "agent:group"]
   agent:delete:
     description: Remove agents

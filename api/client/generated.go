@@ -7031,7 +7031,7 @@ func (c *Client) AddAgentToGroup(ctx context.Context, agentID string, groupID st
 
 // GetAgentKey calls GET /agents/{agent_id}/key: get an agent's key.
 //
-// Returns the key in the form that an agent imports. Whoever has it can pose as the agent.
+// Returns the key in the form that an agent imports. Whoever has it can pose as the agent. `agent:read_key` follows `agent:read` unless a policy names it; the role `analyst` lacks it.
 func (c *Client) GetAgentKey(ctx context.Context, agentID string, params *GetAgentKeyParams) (*AgentKeysAnswer, error) {
 	return call[AgentKeysAnswer](ctx, c, request{method: "GET", path: "/agents/{agent_id}/key", pathValues: []string{agentID}, params: params})
 }

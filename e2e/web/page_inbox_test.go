@@ -99,6 +99,8 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	api := s.Nodes[1].Client()
 	api.Login("analyst-1", password)
 	wantIn(t, string(api.Get("/alerts/inbox/history?agent=001").Body), "web-team", "!analyst-1")
+	wantIn(t, string(api.Get("/agents/001/key").Body), "Permission denied")
+	admin.Must(http.MethodGet, "/agents/001/key", "")
 	checkChangesOnlyTheInbox(t, api)
 }
 

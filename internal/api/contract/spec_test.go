@@ -119,6 +119,8 @@ func withLaterChanges(op *Operation) *Operation {
 	switch op.String() {
 	case "PUT /agents/upgrade":
 		add("package_type", Schema{Type: String, Enum: []string{"rpm", "deb"}})
+	case "GET /agents/{agent_id}/key": // our own
+		op.Actions = append(op.Actions, "agent:read_key")
 	case "GET /agents/outdated":
 		add("select", Schema{Type: "array", Items: &Schema{Type: String, Format: "names"}})
 	case "POST /agents", "POST /agents/insert":
@@ -227,8 +229,10 @@ func TestCatalogue_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
-	spec.Actions["agent:uninstall"] = []string{"*:*"}         // since 4.10.0
-	spec.Actions["alert:triage"] = spec.Actions["agent:read"] // our own
+	spec.Actions["agent:uninstall"] = []string{"*:*"} // since 4.10.0
+	for _, own := range []string{"alert:triage", "agent:read_key"} {
+		spec.Actions[own] = spec.Actions["agent:read"]
+	}
 	got := make(map[string][]string)
 	for _, a := range Actions() {
 		got[a.Name] = a.Resources

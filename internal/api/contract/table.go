@@ -283,7 +283,7 @@ var operations = []*Operation{
 				{Name: "agent_list", From: "agent_id", Wrapped: true},
 			}},
 		},
-		Actions: []string{"agent:read"},
+		Actions: []string{"agent:read", "agent:read_key"},
 	},
 	{
 		ID:     "restartAgent",
@@ -5726,6 +5726,7 @@ var actions = []Action{
 	{"active-response:command", "Run active response commands on agents", []string{"agent:id", "agent:group"}},
 	{"agent:create", "Register agents", []string{"*:*"}},
 	{"agent:read", "Read agents, their keys, configuration, statistics and alerts", []string{"agent:id", "agent:group"}},
+	{"agent:read_key", "Read the keys of agents. It follows agent:read, except in the role analyst", []string{"agent:id", "agent:group"}},
 	{"agent:delete", "Remove agents", []string{"agent:id", "agent:group"}},
 	{"agent:modify_group", "Change the groups of agents", []string{"agent:id", "agent:group"}},
 	{"alert:triage", "Take, close and comment on the alerts of agents", []string{"agent:id", "agent:group"}},

@@ -3,6 +3,8 @@ package userdb
 import (
 	"context"
 	"slices"
+
+	"testudo/internal/api/call/rbac"
 )
 
 const (
@@ -17,13 +19,28 @@ const (
 
 var triageDefinition = allow("alert:triage", "agent:id:* agent:group:*")
 
-// analyst returns a role that reads as much as readonly, and works on the inbox.
+// analyst returns a role that has the policies of readonly, and works on the inbox. See also keyPolicies.
 func (s *Snapshot) analyst() (*Role, *Definition) {
 	policies := append(slices.Clone(s.Roles[readonly].Policies), analystID)
 	role := &Role{ID: analystID, Name: analystName, Policies: policies}
 	policy := &Definition{ID: analystID, Name: triagePolicy, JSON: triageDefinition}
 	return role, policy
 }
+
+// keyPolicies returns policies under which agent:read gives an agent's key only if a role other than
+// analyst grants it. They aren't stored, so they also hold for the databases of earlier releases.
+func keyPolicies(ofOtherRoles []rbac.Policy) []rbac.Policy {
+	policies := []rbac.Policy{{Actions: []string{rbac.ReadKey}, Resources: []string{"agent:id:*"}, Effect: "deny"}}
+	for _, p := range ofOtherRoles {
+		if slices.Contains(p.Actions, "agent:read") {
+			p.Actions = []string{rbac.ReadKey}
+			policies = append(policies, p)
+		}
+	}
+	return policies
+}
+
+func (r *Role) isAnalyst() bool { return r.ID == analystID && r.Name == analystName }
 
 // lacksAnalyst reports whether the role is absent, and no other role or policy has its ids or names.
 func (s *Snapshot) lacksAnalyst() bool {

@@ -136,13 +136,15 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 // settings. It skips roles that don't exist. The error is errcode.BadResources. It decodes
 // each policy, so callers should cache the result until Version changes.
 func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
-	var policies []rbac.Policy
+	var policies, ofOtherRoles []rbac.Policy
+	isAnalyst := false
 	size := 0
 	for _, id := range roles {
 		role := s.Roles[id]
 		if role == nil {
 			continue
 		}
+		isAnalyst = isAnalyst || role.isAnalyst()
 		for _, id := range role.Policies {
 			if size += len(s.Policies[id].JSON); size > maxPolicyBytes {
 				return rbac.Permissions{}, errcode.New(errcode.BadResources, "the policies are too large")
@@ -152,7 +154,13 @@ func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 				return rbac.Permissions{}, errcode.Wrap(errcode.BadResources, nil, err)
 			}
 			policies = append(policies, p)
+			if !role.isAnalyst() {
+				ofOtherRoles = append(ofOtherRoles, p)
+			}
 		}
+	}
+	if isAnalyst {
+		policies = append(keyPolicies(ofOtherRoles), policies...)
 	}
 	return rbac.Merge(s.Settings.Mode, policies)
 }

@@ -43,3 +43,12 @@ func (p Permissions) Inherit(name, parent string) Permissions {
 	entries := slices.Concat(p.entries(parent), p.entries(name))
 	return Permissions{p.mode, []action{{name, entries}}}
 }
+
+// ReadKey is the action of reading an agent's key. It follows agent:read unless a policy names it.
+const ReadKey = "agent:read_key"
+
+// ForKeys returns permissions whose agent:read covers the agents whose keys may be read.
+func (p Permissions) ForKeys() Permissions {
+	const read = "agent:read"
+	return p.Inherit(ReadKey, read).Inherit(read, ReadKey)
+}

@@ -58,7 +58,9 @@ func (a *API) keys(ctx context.Context, c *dapi.Call, args namedArgs) (result.Re
 		AllMsg: "Obtained keys for all selected agents", SomeMsg: "Some agent keys were not obtained",
 		NoneMsg: "No agent keys were obtained",
 	}
-	return a.listColumns(ctx, c, args.Agents, r, []string{"id", "name", "register_ip", "internal_key"}, func(row Row) json.RawMessage {
+	forKeys := *c
+	forKeys.Permissions = c.Permissions.ForKeys()
+	return a.listColumns(ctx, &forKeys, args.Agents, r, []string{"id", "name", "register_ip", "internal_key"}, func(row Row) json.RawMessage {
 		id := idOf(row)
 		line := append([]byte(id), ' ')
 		line = append(row.AppendText(line, 1), ' ')
