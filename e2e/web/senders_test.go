@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -125,6 +126,7 @@ func TestSenders_SurviveKillAndRestore(t *testing.T) {
 
 // BenchmarkSenders measures lines a second from one sender, through TLS and gzip until they are
 // analysed with the shipped rules. One line in 50 raises an alert. The client shares the processors.
+// Set TMPDIR to a directory on a disk, or the syncs cost nothing.
 func BenchmarkSenders(b *testing.B) {
 	const size = 5000
 	var lines, records []string
@@ -140,9 +142,13 @@ func BenchmarkSenders(b *testing.B) {
 		records = append(records, fmt.Sprintf(`{"body":{"stringValue":%q},"attributes":[{"key":"log.file.name","value":{"stringValue":"a.log"}}]}`, line))
 	}
 	otlp := `{"resourceLogs":[{"resource":{"attributes":[{"key":"host.name","value":{"stringValue":"web1"}}]},"scopeLogs":[{"logRecords":[` + strings.Join(records, ",") + `]}]}]}`
-	for _, format := range []struct{ name, path, media, body string }{
-		{"lines", httpinput.EventsPath, "text/plain", strings.Join(lines, "\n")},
-		{"otlp-json", httpinput.OTLPPath, "application/json", otlp},
+	for _, format := range []struct {
+		name, path, media, body string
+		lines, concurrent       int
+	}{
+		{"lines", httpinput.EventsPath, "text/plain", strings.Join(lines, "\n"), size, 1},
+		{"otlp-json", httpinput.OTLPPath, "application/json", otlp, size, 1},
+		{"small-concurrent", httpinput.EventsPath, "text/plain", strings.Join(lines[:100], "\n"), 100, 16},
 	} {
 		b.Run(format.name, func(b *testing.B) {
 			c := apitest.Start(b, apitest.Options{Alone: true})
@@ -158,19 +164,32 @@ func BenchmarkSenders(b *testing.B) {
 			io.WriteString(w, format.body)
 			w.Close()
 			began := time.Now()
-			for b.Loop() {
-				r := client.NewRequest(http.MethodPost, format.path, packed.String())
-				r.Header.Set("Content-Type", format.media)
-				if answer := client.Send(r); answer.Status != http.StatusOK {
-					b.Fatalf("%d %s", answer.Status, answer.Body)
-				}
+			requests := make(chan struct{})
+			var shippers sync.WaitGroup
+			for range format.concurrent {
+				own := c.Master().Client()
+				own.Token = added.Token
+				shippers.Go(func() {
+					for range requests {
+						r := own.NewRequest(http.MethodPost, format.path, packed.String())
+						r.Header.Set("Content-Type", format.media)
+						if answer := own.Send(r); answer.Status != http.StatusOK {
+							b.Errorf("%d %s", answer.Status, answer.Body)
+						}
+					}
+				})
 			}
+			for b.Loop() {
+				requests <- struct{}{}
+			}
+			close(requests)
+			shippers.Wait()
 			client.Do(http.MethodPost, httpinput.EventsPath,
 				`["Mar  3 08:15:02 web1 sshd[1]: Failed password for the-last from 192.0.2.1 port 1 ssh2"]`)
 			c.Wait("the last line is analysed", func() bool {
 				return strings.Contains(c.Master().Read("logs/alerts/alerts.log"), "the-last")
 			})
-			b.ReportMetric(float64(b.N*size)/time.Since(began).Seconds(), "lines/s")
+			b.ReportMetric(float64(b.N*format.lines)/time.Since(began).Seconds(), "lines/s")
 		})
 	}
 }
