@@ -120,8 +120,12 @@ func Lines(text string) []string {
 // yamlKey matches a key of a YAML text, even in a comment. Its capture group is the key.
 var yamlKey = lazyregexp.New(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
 
-// mirrorKey matches the settings with the URLs of feeds, any part of which may be a credential.
-var mirrorKey = lazyregexp.New(`^(?:debian|ubuntu|redhat|almalinux|windows|kev)_url$`)
+// urlKey matches the settings with the URLs of feeds, lists and the heartbeat, any part of which may be
+// a credential. storeURL matches the value of a store's url, which has none.
+var (
+	urlKey   = lazyregexp.New(`^(?:(?:debian|ubuntu|redhat|almalinux|windows|kev|proxy)_)?url$`)
+	storeURL = lazyregexp.New(`^\s*["']?(?:s3|file)://`)
+)
 
 // YAMLLines is like Lines, for testudo.yaml and api.yaml. It also masks the value of each unknown
 // key: these files only name the files of credentials, but a user may have written the credential.
@@ -136,8 +140,9 @@ func YAMLLines(text string) []string {
 				break // a sentence
 			}
 			key := line[at[2]:at[3]]
-			hide = !slices.Contains(known, key) || mirrorKey.MatchString(key)
 			start = at[1]
+			isSecretURL := urlKey.MatchString(key) && !storeURL.MatchString(line[start:])
+			hide = isSecretURL || !slices.Contains(known, key)
 			if hide {
 				break
 			}

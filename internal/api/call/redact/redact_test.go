@@ -140,3 +140,18 @@ func TestYAMLLines_MasksMirrorsOfFeeds(t *testing.T) {
 		}
 	}
 }
+
+func TestYAMLLines_MasksURLsExceptThoseOfStores(t *testing.T) {
+	for text, isShown := range map[string]bool{
+		"heartbeat:\n  url: https://hc.example/hush":       false,
+		"heartbeat.url: https://hc.example/hush":           false,
+		"heartbeat: {interval: 1m, url: hc.example/hush}":  false,
+		"lists:\n  - {name: a, url: 'https://m/hush.txt'}": false,
+		"bucket:\n  url: s3://hush/alerts":                 true,
+		`backup: {url: "file:///hush"}`:                    true,
+	} {
+		if got := strings.Join(YAMLLines(text), ""); strings.Contains(got, "hush") != isShown {
+			t.Errorf("got %q", got)
+		}
+	}
+}
