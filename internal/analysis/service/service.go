@@ -165,6 +165,7 @@ type Service struct {
 	isStalled      atomic.Bool
 	unwrittenSince atomic.Int64     // during a stall, the Unix time before which all alerts are written
 	backlogAge     atomic.Int64     // see Statistics.Backlog
+	stuckFor       atomic.Int64     // see watchProgress
 	reported       chan struct{}    // wakes watchOutput
 	worked         atomic.Int64     // see Worked
 	behind         status.Stopwatch // time that senders spend waiting for room in the spool, or workers for log file writes
@@ -334,7 +335,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 // tasks returns the background tasks that run alongside the workers.
 func (s *Service) tasks() []func(context.Context) error {
-	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods, s.compactMemory, s.followRules}
+	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods, s.watchProgress, s.compactMemory, s.followRules}
 	if s.c.Database != nil {
 		tasks = append(tasks, s.forgetAgents)
 	}
