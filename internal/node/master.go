@@ -25,6 +25,7 @@ import (
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/haproxy"
+	"testudo/internal/feature/outage"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/roster"
@@ -60,6 +61,7 @@ var masterParts = []partBuilder{
 	// Alerts.
 	(*roleRunner).masterCorrelation,
 	(*roleRunner).masterLogins,
+	(*roleRunner).masterOutages,
 	(*roleRunner).masterSearch,
 	(*roleRunner).masterInbox,
 	(*roleRunner).masterPruning,
@@ -67,6 +69,7 @@ var masterParts = []partBuilder{
 
 	// The cluster.
 	(*roleRunner).masterHealth,
+	(*roleRunner).masterHeartbeat,
 	(*roleRunner).masterRestarts,
 	(*roleRunner).masterHAProxy,
 	(*roleRunner).masterLists,
@@ -98,6 +101,7 @@ type masterRole struct {
 	copies    *agentcopy.Master // nil if the database is external
 	nodes     *nodeinfo.Master
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
+	outages   *outage.Master
 	coverage  *alertcoverage.Master
 	diagnosis *health.Master
 	haproxy   *haproxy.Helper // nil unless <haproxy_helper> is enabled

@@ -226,6 +226,10 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 	senders := newSenders(b, counts)
 	backups := newBackups(b)
 	n.add(backups)
+	uptime := newUptime(b, n.isUp, n.isStopWanted) // Late: this and the next use n.analysis
+	n.add(uptime)
+	heartbeats := newHeartbeats(b, n.whyNoAlerts)
+	n.add(heartbeats)
 
 	n.runner, err = newRoleRunner(ctx, b, roles, roleServices{
 		files:       n.files,
@@ -239,6 +243,8 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		senders:     senders,
 		feeds:       feeds.store,
 		backups:     backups.keeper,
+		uptime:      uptime.record,
+		heartbeat:   heartbeats.sender,
 
 		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },
@@ -334,8 +340,7 @@ func (n *instance) buildOperations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isStopWanted := func() bool { return wakeup.IsClosed(n.stopWanted) }
-	n.add(newHealth(b, roles, n.analysis.events, n.whyUnready, isStopWanted))
+	n.add(newHealth(b, roles, n.analysis.events, n.whyUnready, n.isStopWanted))
 	n.add(newReloads(b, n.services, n.ReloadUnlessHeld))
 	return nil
 }
@@ -403,6 +408,9 @@ func (n *instance) Run(ctx context.Context) error {
 	}
 	return err
 }
+
+// isStopWanted reports whether the node stops at an operator's request, rather than because of an error.
+func (n *instance) isStopWanted() bool { return wakeup.IsClosed(n.stopWanted) }
 
 func (n *instance) Close() {
 	for _, stage := range closingOrder {

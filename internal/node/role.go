@@ -22,7 +22,9 @@ import (
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/departure"
 	"testudo/internal/feature/feedsync"
+	"testudo/internal/feature/heartbeat"
 	"testudo/internal/feature/ingesttoken"
+	"testudo/internal/feature/outage"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
@@ -141,6 +143,8 @@ type roleServices struct {
 	senders     ingesttoken.Node
 	feeds       *feedsync.Store
 	backups     *dailybackup.Keeper // may be nil
+	uptime      *outage.Uptime      // may be nil
+	heartbeat   *heartbeat.Sender
 
 	isReady      func() bool                                      // see instance.takesAgents
 	whyTurnsAway func() string                                    // see listener.Listener.WhyTurnsAway

@@ -106,7 +106,7 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 	s.functions.bucket.Recheck()
 	m.coverage = alertcoverage.OpenMaster(ctx, alertcoverage.MasterConfig{
 		Catalogue: s.functions.catalogue, Bucket: s.functions.bucket, Home: s.home, Tables: r.tables,
-		Cluster: m.cluster, Members: m.members, Absent: m.absent, Health: r.health, Log: s.taskLog("Search"),
+		Cluster: m.cluster, Members: m.members, Absent: m.absent, Outages: m.outages, Health: r.health, Log: s.taskLog("Search"),
 	})
 	if len(m.coverage.Inherited()) > 0 {
 		if err := r.tables.NotePromotion(ctx); err != nil {

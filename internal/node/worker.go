@@ -55,6 +55,7 @@ var workerParts = []partBuilder{
 	// Alerts.
 	(*roleRunner).workerCorrelation,
 	(*roleRunner).workerLogins,
+	(*roleRunner).workerOutages,
 	(*roleRunner).workerSearch,
 	(*roleRunner).workerInbox,
 	(*roleRunner).workerPruning,

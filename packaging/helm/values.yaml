@@ -44,6 +44,8 @@ settings:
   # Alerts and a daily backup that outlast the volumes, with the keys of storeSecret.
   #bucket: {url: "s3://alerts/prod", endpoint: "https://s3.example.org", credentials_file: /run/secrets/stores/bucket.keys}
   #backup: {url: "s3://backups/prod", endpoint: "https://s3.example.org", credentials_file: /run/secrets/stores/backup.keys}
+  # Calls to an outside service, which notices a dead cluster. Put the URL into the Secret as heartbeat.url.
+  #heartbeat: {url_file: etc/heartbeat.url}
 # A ConfigMap of your own, in place of files and settings. In its keys, __ stands for a slash.
 existingConfigMap: ""
 

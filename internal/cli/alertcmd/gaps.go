@@ -2,6 +2,7 @@ package alertcmd
 
 import (
 	"errors"
+	"strings"
 
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cli/command"
@@ -13,7 +14,7 @@ import (
 
 // alertsGapsCmd groups the subcommands of "testudo alerts gaps".
 type alertsGapsCmd struct {
-	List   gapsListCmd   `cmd:"" default:"withargs" help:"List the periods whose alerts no node has any more."`
+	List   gapsListCmd   `cmd:"" default:"withargs" help:"List the periods whose alerts no node has any more, and the outages of the cluster."`
 	Accept gapsAcceptCmd `cmd:"" help:"Accept the present gaps. Searches then still mention them, but count as complete."`
 }
 
@@ -31,20 +32,23 @@ func (c *gapsListCmd) Run(e *command.Env) error {
 type gapsAcceptCmd struct {
 	command.ClusterFlags
 	Node string `arg:"" optional:"" help:"Name of the node that had the alerts."`
-	All  bool   `help:"Accept the gaps of all nodes."`
+	All  bool   `help:"Accept the gaps of all nodes, and the outages."`
+
+	Outages bool `help:"Accept the outages of the cluster."`
 }
 
-// Validate demands either a node or --all.
+// Validate demands a node, --outages or --all.
 func (c *gapsAcceptCmd) Validate() error {
-	if c.All == (c.Node != "") {
-		return errors.New("give either a node's name or --all")
+	if c.All == (c.Node != "" || c.Outages) {
+		return errors.New("give either a node's name, --outages or --all")
 	}
 	return nil
 }
 
 // Run accepts gaps, and prints all.
 func (c *gapsAcceptCmd) Run(e *command.Env) error {
-	missing, err := showGaps(e, &c.ClusterFlags, alertcoverage.Request{Accept: c.Node, AcceptAll: c.All})
+	request := alertcoverage.Request{Accept: c.Node, AcceptAll: c.All, AcceptOutages: c.Outages}
+	missing, err := showGaps(e, &c.ClusterFlags, request)
 	e.WarnOfGaps("a node may have further gaps", missing)
 	return err
 }
@@ -71,7 +75,7 @@ func showGaps(e *command.Env, flags *command.ClusterFlags, q alertcoverage.Reque
 
 // gapsText returns the gaps, and why the list may be wrong.
 func gapsText(report alertcoverage.Report, width int) string {
-	text := gapsTable(report.Gaps, width)
+	text := gapsTable(report.Gaps, width) + outagesTable(report.Outages, width)
 	if report.Note != "" {
 		text += "\n" + terminal.Printable(report.Note) + "\n"
 	}
@@ -105,4 +109,38 @@ func gapsTable(gaps []alertsearch.Loss, width int) string {
 		{Title: "State"},
 	}
 	return terminal.Table(columns, rows, width) + advice
+}
+
+// outagesTable returns the table of outages after a heading, or "" if there are none.
+func outagesTable(outages []alertsearch.Outage, width int) string {
+	if len(outages) == 0 {
+		return ""
+	}
+	advice := ""
+	rows := make([][]string, len(outages))
+	for i, o := range outages {
+		cause := "a failure"
+		if o.Count > 1 {
+			cause = terminal.Plural(o.Count, "outage")
+		} else if o.Planned {
+			cause = "a stop"
+		}
+		state := "short"
+		if o.IsOpen() {
+			state = "open"
+			advice = "\nAn open outage makes searches incomplete, until you run '" + alertsearch.AcceptOutages + "'.\n"
+		} else if o.Accepted {
+			state = "accepted"
+		}
+		unknown := terminal.OrDash(terminal.Printable(strings.Join(o.Unknown, ", ")))
+		rows[i] = []string{alertTime(o.From), alertTime(o.Until), cause, state, unknown}
+	}
+	columns := []terminal.Column{
+		{Title: "From (UTC)"},
+		{Title: "Until (UTC)"},
+		{Title: "Cause"},
+		{Title: "State"},
+		{Title: "No record of"},
+	}
+	return "\nOutages, in which no node is known to have analysed events:\n" + terminal.Table(columns, rows, width) + advice
 }

@@ -70,6 +70,7 @@ func (w *world) elect() { w.open("m", w.newHome(), w.ledger.Elect()) }
 
 func (w *world) open(name string, home confine.Dir, lease ledger.Lease) {
 	w.Master = OpenMaster(w.Context(), MasterConfig{
+		Outages:   noOutages{},
 		Catalogue: NewCatalogue(home.Name(), name, w.retention),
 		Home:      home,
 		Tables:    ledgertest.Master(home, lease),
@@ -432,3 +433,11 @@ func TestMaster_RestoredLearnsOfLaterNodesFromAWorker(t *testing.T) {
 		}
 	})
 }
+
+type noOutages struct{}
+
+func (noOutages) Outages(context.Context) ([]alertsearch.Outage, alertsearch.Caveat) {
+	return nil, alertsearch.Caveat{}
+}
+func (noOutages) Accept(context.Context) error { return nil }
+func (noOutages) Remark() string               { return "" }

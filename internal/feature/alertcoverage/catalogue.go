@@ -310,3 +310,27 @@ func HasAlertsBefore(home string, t time.Time) bool {
 		return f.Key != 0 && f.First < t.UnixMilli()
 	})
 }
+
+// NewestAlert returns the latest time within a period at which a file of a home's alerts begins or
+// ends, or the zero time.
+func NewestAlert(home string, from, until time.Time) time.Time {
+	s := Catalogue{dir: alertindex.Dir{Home: home}}
+	listing, _ := s.dir.List() // it has the files that could be listed
+	var newest int64
+	for _, id := range listing.Files {
+		if id.Day < dayfile.DayOf(from.Local()) || id.Day > dayfile.DayOf(until.Local()) {
+			continue
+		}
+		f := s.read(id, shelved{})
+		times := []int64{f.First}
+		if f.isEndKnown() {
+			times = append(times, f.Last.Time)
+		}
+		for _, t := range times {
+			if from.UnixMilli() < t && t <= until.UnixMilli() {
+				newest = max(newest, t)
+			}
+		}
+	}
+	return timeOf(newest)
+}

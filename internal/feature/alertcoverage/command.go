@@ -14,19 +14,23 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Command lists the periods whose alerts are gone, or accepts their loss.
+// Command lists the periods whose alerts are gone and the outages, or accepts them.
 var Command = operator.Command[Request, Report]{Name: "t_gaps", OnWorker: operator.Relayed}
 
 // Request is the argument of Command. The zero value only lists.
 type Request struct {
 	Accept    string `json:"accept,omitempty"` // a node's name
 	AcceptAll bool   `json:"accept_all,omitempty"`
+
+	AcceptOutages bool `json:"accept_outages,omitempty"` // AcceptAll includes it
 }
 
 // Report is the answer to Command.
 type Report struct {
 	Gaps []alertsearch.Loss `json:"gaps"`
 	Note string             `json:"note,omitempty"` // set if the gaps are in doubt
+
+	Outages []alertsearch.Outage `json:"outages,omitempty"`
 	// Missing has the nodes that haven't reported which alerts they still hold.
 	Missing []fanout.Gap `json:"missing_nodes,omitempty"`
 }
@@ -34,7 +38,12 @@ type Report struct {
 // Handle answers Command. Accepting covers only the losses that exist now.
 func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 	missing := m.round(ctx, roundTime)
-	if q == (Request{}) {
+	if q.AcceptOutages || q.AcceptAll {
+		if err := m.cfg.Outages.Accept(ctx); err != nil {
+			return Report{}, err
+		}
+	}
+	if q.Accept == "" && !q.AcceptAll {
 		return m.listGaps(ctx, missing), nil
 	}
 	listed := m.awaitUnsaved(ctx).periods()
@@ -52,8 +61,9 @@ func (m *Master) Handle(ctx context.Context, q Request) (Report, error) {
 
 func (m *Master) listGaps(ctx context.Context, missing []fanout.Gap) Report {
 	gaps := m.awaitUnsaved(ctx).periods()
-	note := strings.TrimSpace(m.verdicts.caveat() + " " + m.caveat(ctx).Text)
-	return Report{Gaps: gaps, Note: note, Missing: missing}
+	outages, caveat := m.cfg.Outages.Outages(ctx)
+	note := strings.TrimSpace(m.verdicts.caveat() + " " + m.caveat(ctx).And(caveat).Text)
+	return Report{Gaps: gaps, Outages: outages, Note: note, Missing: missing}
 }
 
 func (m *Master) accept(q Request) error {
@@ -124,14 +134,14 @@ func (m *Master) publish(all records) {
 	}
 }
 
-// Remark returns a sentence about the open gaps of nodes that have left, or "". These are no
-// problem, because a node leaves at an operator's request.
+// Remark returns sentences about a recent outage and the open gaps of nodes that have left, or "".
+// These gaps are no problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
 	rest, isChecked := m.unsaved(m.current())
 	if !isChecked { // the bucket probably has them
-		return ""
+		return m.cfg.Outages.Remark()
 	}
-	return m.describeOpen(rest, alertsearch.Left)
+	return strings.TrimSpace(m.describeOpen(rest, alertsearch.Left) + " " + m.cfg.Outages.Remark())
 }
 
 // describeOpen returns a sentence about the open gaps with some causes, or "" if there are none.

@@ -43,8 +43,16 @@ type MasterConfig struct {
 	Members   func() []member.Member
 	Absent    func() []member.Departure
 	Bucket    *alertsearch.Bucket // may be nil
+	Outages   Outages
 	Health    *status.Board
 	Log       *slog.Logger
+}
+
+// Outages is the master's record of the periods in which no node analysed events; see outage.Master.
+type Outages interface {
+	Outages(context.Context) ([]alertsearch.Outage, alertsearch.Caveat)
+	Accept(context.Context) error
+	Remark() string
 }
 
 // Master keeps the records of all nodes. It is safe for concurrent use.
@@ -54,8 +62,9 @@ type Master struct {
 	searches chan struct{} // has an element for each round that a search waits for
 	due      chan struct{} // starts the next round early
 
-	inherited []string // see Inherited
-	verdicts  verdicts
+	inherited   []string // see Inherited
+	predecessor string   // see Predecessor
+	verdicts    verdicts
 
 	saving   sync.Mutex // guards the next two fields; lock it before mu
 	isLoaded bool       // saved has the stored records
@@ -136,8 +145,8 @@ func (m *Master) Flush(ctx context.Context) {
 	_ = m.save(ctx) // the next master has the last record
 }
 
-// Coverage returns the periods whose alerts no node has, even if the bucket has them. It first asks
-// the nodes, but waits only briefly.
+// Coverage returns the outages, and the periods whose alerts no node has, even if the bucket has them.
+// It first asks the nodes, but waits only briefly.
 func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 	select {
 	case m.searches <- struct{}{}:
@@ -146,7 +155,13 @@ func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 	default: // the other rounds keep the records fresh
 	}
 	all := m.current()
-	return alertsearch.Coverage{Losses: all.periods(), Caveat: m.caveat(ctx), ArchivesCaveat: all.archivesCaveat()}
+	outages, caveat := m.cfg.Outages.Outages(ctx)
+	return alertsearch.Coverage{
+		Losses:         all.periods(),
+		Outages:        outages,
+		Caveat:         m.caveat(ctx).And(caveat),
+		ArchivesCaveat: all.archivesCaveat(),
+	}
 }
 
 func (m *Master) caveat(ctx context.Context) alertsearch.Caveat {

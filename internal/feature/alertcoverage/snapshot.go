@@ -74,6 +74,7 @@ func (m *Master) inherit(ctx context.Context) error {
 		}
 		m.records = o.records()
 		m.inherited = o.Workers
+		m.predecessor = o.Master
 		if err := m.save(ctx); err != nil {
 			return err
 		}
@@ -84,6 +85,9 @@ func (m *Master) inherit(ctx context.Context) error {
 // Inherited returns the workers of the previous master, if an operator has just made this node
 // the fixed master.
 func (m *Master) Inherited() []string { return m.inherited }
+
+// Predecessor returns the previous master if an operator has just made this node the fixed master, or "".
+func (m *Master) Predecessor() string { return m.predecessor }
 
 // recall adds the unknown nodes of a snapshot from before this master's restore. Their alerts count
 // as lost until they join again.

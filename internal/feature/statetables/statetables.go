@@ -22,6 +22,7 @@ import (
 	"testudo/internal/feature/healthalert"
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/mounted"
+	"testudo/internal/feature/outage"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/ledger"
 )
@@ -44,6 +45,7 @@ func All() ledger.Declarations {
 		confighistory.ContentTable,
 		mounted.Table,
 		alertcoverage.Table,
+		outage.Table,
 		sourcewatch.Table,
 		healthalert.Table,
 		healthalert.OwnTable,

@@ -62,6 +62,8 @@ type Config struct {
 	Bucket      Bucket
 	DailyBackup DailyBackup
 
+	Heartbeat Heartbeat
+
 	// SSO holds the settings of single sign-on.
 	SSO SSO
 
@@ -273,6 +275,7 @@ func Default(home string) *Config {
 		Bucket:          defaultBucket(),
 		DailyBackup:     defaultDailyBackup(),
 		SSO:             defaultSSO(),
+		Heartbeat:       defaultHeartbeat(),
 	}
 }
 

@@ -82,7 +82,7 @@ func settingFields() []field {
 	}
 	return slices.Concat(
 		general, serviceFields(), componentFields(), historyFields(), sourceFields(),
-		notificationFields(), mailFields(), indexerFields(), bucketFields(), backupFields(),
+		notificationFields(), mailFields(), indexerFields(), bucketFields(), backupFields(), heartbeatFields(),
 		ssoFields(), vulnerabilityFields(), retentionFields(), agentlessFields(), execdFields(), limitFields(),
 	)
 }

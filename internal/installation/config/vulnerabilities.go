@@ -28,7 +28,7 @@ type Vulnerabilities struct {
 // FeedURLs holds the mirrors of the feeds. An empty URL stands for the publisher's.
 type FeedURLs struct{ Debian, Ubuntu, RedHat, AlmaLinux, Windows, Exploited SecretURL }
 
-// SecretURL is the URL of a download. Only its server may be shown.
+// SecretURL is a URL that the node calls. Only its server may be shown.
 type SecretURL struct{ Secret }
 
 // ScanSetting is the path of the setting that turns the scan for vulnerabilities on.

@@ -107,6 +107,7 @@ const (
 	SettingsJournal   = "queue/db/testudo-settings.journal"   // a change of several files, until all are written
 	SavedVersion      = "queue/db/testudo-version.json"       // the release that the node presents at its next start
 	Readiness         = "queue/db/testudo-readiness.json"     // whether the node has had the cluster's files, and whether it was revoked
+	Uptime            = "queue/db/testudo-uptime.json"        // when the node has analysed events
 	Drain             = "queue/db/testudo-drain.json"         // whether the node is drained, and how many agents it had
 	Digests           = "queue/db/testudo-digests"            // a cache of the synchronised files' digests
 	TaskDB            = "queue/tasks/tasks.db"                // the tasks that upgrade agents

@@ -48,6 +48,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.notifications()
 		c.indexer()
 		c.stores()
+		c.heartbeat()
 		c.signOn()
 		c.localLogs()
 		c.httpAPI(time.Now())

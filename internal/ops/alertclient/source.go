@@ -15,6 +15,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/outage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
@@ -83,6 +84,7 @@ func (s *Source) fromFiles(ctx context.Context, r searchapi.Request, whyAlone st
 			return nil, err
 		}
 	}
+	coverage.Outages = outage.Stored(s.node.Where)
 	search := searchapi.OfStore(s.store, cluster.NodeName, whyAlone, coverage)
 	return search.Run(ctx, searchapi.Operator(), r)
 }

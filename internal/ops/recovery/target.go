@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/outage"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
@@ -146,11 +147,15 @@ func compareDisks(t *backup.Target, now, b backup.Manifest) (err error) {
 	case b.Kind == backup.Witness:
 	case isSameDisk && backup.CheckFinished(t.Dir) == nil:
 		t.IsSameDisk = true
+		t.Keep = append(t.Keep, layout.Uptime)
 	case isMove:
 		t.IsMove = true
 	default:
 		note := alertcoverage.Restore{Node: b.Node, Made: b.Made, Restored: time.Now(), HasRecords: b.Kind == backup.Master}
-		t.Extra[layout.LastRestore], err = note.Encode()
+		if t.Extra[layout.LastRestore], err = note.Encode(); err != nil {
+			return err
+		}
+		t.Extra[layout.Uptime], err = outage.EmptyUptime() // the node may have run after its backup
 	}
 	return err
 }

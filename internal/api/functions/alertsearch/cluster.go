@@ -124,6 +124,7 @@ type round struct {
 	fromBucket *bucketPart   // nil if the bucket isn't needed
 
 	losses   []Loss   // losses of all periods
+	outages  []Outage // likewise
 	caveats  []string // why the losses of the request's period may be incomplete
 	isFilled bool     // the indexer has answered
 	unfilled []Loss   // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
@@ -166,6 +167,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 	nodes := known.Nodes
 	r.bucket = known.Bucket
 	r.losses = known.Losses
+	r.outages = known.Outages
 	r.HasBucket = r.bucket != nil
 	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
 	since, until := r.bounds()
@@ -282,7 +284,7 @@ func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
 	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) (roster, error) {
 		r := &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster}
 		known, err := call[roster](ctx, c.cfg.Calls, who, r)
-		if slices.ContainsFunc(known.Losses, Loss.isOpen) {
+		if known.isOpen() {
 			return known, errProvisional
 		}
 		return known, err

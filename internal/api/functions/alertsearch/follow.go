@@ -151,6 +151,9 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	feed.Notes = notes
 	beginsInPast := cursor == "" && !atEnd
 	if beginsInPast {
+		outageGaps, outageNotes := describeOutages(known.Outages, places.Start, time.Time{})
+		feed.Gaps = append(feed.Gaps, outageGaps...)
+		feed.Notes = append(feed.Notes, outageNotes...)
 		feed.Notes = append(feed.Notes, known.Caveat.notes(places.Start)...)
 	}
 	beginsWithGaps := cursor == "" && len(feed.Gaps) > 0

@@ -29,18 +29,39 @@ type Loss struct {
 	Accepted bool      `json:"accepted"` // by an operator; searches then only mention the loss
 }
 
-// Coverage is the master's knowledge of lost alerts.
+// Coverage is the master's knowledge of lost alerts, and of outages.
 type Coverage struct {
-	Losses []Loss `json:"losses,omitempty"`
-	Caveat Caveat `json:"caveat,omitzero"`
+	Losses  []Loss   `json:"losses,omitempty"`
+	Outages []Outage `json:"outages,omitempty"` // the oldest first
+	Caveat  Caveat   `json:"caveat,omitzero"`
 
 	ArchivesCaveat Caveat `json:"archives_caveat,omitzero"` // applies only to searches of the archives
+}
+
+// isOpen reports whether an operator may yet accept a loss or an outage.
+func (c Coverage) isOpen() bool {
+	return slices.ContainsFunc(c.Losses, Loss.isOpen) || slices.ContainsFunc(c.Outages, Outage.IsOpen)
 }
 
 // Caveat says why a list of losses may be incomplete. It is zero if the list is complete.
 type Caveat struct {
 	Text  string    `json:"text"`
 	Until time.Time `json:"until,omitzero"` // if set, later losses are all listed
+}
+
+// And returns a caveat that has the texts of both.
+func (c Caveat) And(other Caveat) Caveat {
+	switch {
+	case other.Text == "":
+		return c
+	case c.Text == "":
+		return other
+	}
+	both := Caveat{Text: c.Text + " " + other.Text}
+	if !c.Until.IsZero() && !other.Until.IsZero() {
+		both.Until = slices.MaxFunc([]time.Time{c.Until, other.Until}, time.Time.Compare)
+	}
+	return both
 }
 
 // notes returns the text for an answer that begins at since, unless the caveat ends before that.
@@ -106,7 +127,7 @@ func describeLosses(losses []Loss, advice string) (gaps []Gap, notes []string) {
 	return gaps, notes
 }
 
-// merge combines the answers of the nodes, as the function merge does, and adds the losses.
+// merge combines the answers of the nodes, as the function merge does, and adds the losses and outages.
 func (r *round) merge() (*Result, wanted) {
 	found, more := merge(r.request, r.withBucket(), r.unknown)
 	r.fromBucket.describe(found, alertbucket.Folder{Archives: r.Archives}.Kind())
@@ -120,9 +141,11 @@ func (r *round) merge() (*Result, wanted) {
 		advice = ""
 	}
 	gaps, notes := describeLosses(losses, advice)
-	found.Gaps = append(found.Gaps, gaps...)
-	found.Notes = slices.Concat(found.Notes, notes, r.caveats)
-	found.hasOpenLoss = len(gaps) > 0
+	since, until := r.bounds()
+	outageGaps, outageNotes := describeOutages(r.outages, since, until)
+	found.Gaps = slices.Concat(found.Gaps, gaps, outageGaps)
+	found.Notes = slices.Concat(found.Notes, notes, outageNotes, r.caveats)
+	found.hasOpenLoss = len(gaps)+len(outageGaps) > 0
 	return found, more
 }
 

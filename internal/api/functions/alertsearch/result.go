@@ -48,7 +48,7 @@ func (r *Result) Complete() bool { return r.Done && len(r.Gaps) == 0 }
 
 // Gap names a node whose alerts are missing.
 type Gap struct {
-	Node    string `json:"node,omitempty"`    // empty means all other nodes
+	Node    string `json:"node,omitempty"`    // empty means all other nodes; "the cluster" for an outage
 	Partial bool   `json:"partial,omitempty"` // only some of the node's alerts are missing
 	Reason  string `json:"reason"`            // one or two sentences
 }

@@ -24,7 +24,7 @@ const (
 
 	silenceQuery = healthCondition + "source-silent*"
 	dropQuery    = healthCondition + "agent-dropped-lines"
-	lossQuery    = healthCondition + "(node-down or no-master or agents-events-lost or agents-fell-silent or " +
+	lossQuery    = healthCondition + "(cluster-outage* or node-down or no-master or agents-events-lost or agents-fell-silent or " +
 		"agents-not-accepted or agents-port-closed or agents-refused or agent-data-* or alerts-lost or " +
 		"analysis-alerts-not-written or analysis-not-started or master-raises-no-alerts or " +
 		"journald-unreadable or localfile-unreadable or sender-batch-refused or spool-* or syslog-lost-*)"

@@ -210,8 +210,8 @@ func (m *Master) accept(ctx context.Context, overruled bool) error {
 	if err != nil {
 		return err
 	}
-	m.dropClientSecret(local, m.installedFiles()) // once unnamed, it would reach plain workers
-	if err := m.checkEmptied(local); err != nil { // 'testudo files --accept' ends this error itself
+	m.dropMastersSecrets(local, m.installedFiles()) // once unnamed, they would reach plain workers
+	if err := m.checkEmptied(local); err != nil {   // 'testudo files --accept' ends this error itself
 		return err
 	}
 	if err := m.checkChange(local); err != nil && (!overruled || !isSoft(err)) {

@@ -47,7 +47,10 @@ func TestPlainWorkerGetsUnnamedCredentials_ButNoClientSecret(t *testing.T) {
 		base := a.read(layout.Settings)
 		a.write("etc/first", "secret")
 		a.write("etc/second", "secret")
-		for i, more := range []string{"mail:\n  password_file: etc/mail\n", sso + "etc/first\n", sso + a.path("etc/second") + "\n", ""} {
+		for i, more := range []string{
+			"mail:\n  password_file: etc/mail\n", sso + "etc/first\n", sso + a.path("etc/second") + "\n",
+			"heartbeat:\n  url_file: etc/first\n", "",
+		} {
 			password := fmt.Sprint("password-", i)
 			a.write("etc/mail", password)
 			a.write(layout.Settings, base+more)

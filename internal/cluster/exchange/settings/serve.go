@@ -73,20 +73,21 @@ func (m *Master) publish(e *edition) {
 }
 
 // forPlainWorkers returns a set without the settings that only a master needs. Other credentials than
-// the client secret stay even if no setting names them, because a worker's overrides may.
+// a master's secrets stay even if no setting names them, because a worker's overrides may.
 func (m *Master) forPlainWorkers(full Set) Set {
 	plain := maps.Clone(full)
 	plain[config.ConfPath] = localsettings.WithoutHAProxy(plain[config.ConfPath])
 	plain.put(layout.Settings, localsettings.WithoutMastersSections(plain[layout.Settings]))
-	m.dropClientSecret(plain, full)
+	m.dropMastersSecrets(plain, full)
 	return plain
 }
 
-// dropClientSecret removes the client secret for single sign-on from set. It finds the file through the
-// settings in earlier, and keeps it if a setting in set still names it.
-func (m *Master) dropClientSecret(set, earlier Set) {
+// dropMastersSecrets removes the client secret for single sign-on and the heartbeat's URL from set. It
+// finds their files through the settings in earlier, and keeps one if a setting in set still names it.
+func (m *Master) dropMastersSecrets(set, earlier Set) {
 	needed, _ := m.credentials(set)
-	for _, name := range earlier.values()["sso.client_secret_file"] {
+	values := earlier.values()
+	for _, name := range slices.Concat(values["sso.client_secret_file"], values["heartbeat.url_file"]) {
 		file := m.inHome(name)
 		isNeeded := file == layout.EnrolPassword || slices.Contains(needed, file)
 		if !isNeeded && slices.Contains(secretFiles(earlier), file) {
