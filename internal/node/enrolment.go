@@ -10,8 +10,8 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/enrol/registrar"
-	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
@@ -26,21 +26,21 @@ import (
 // (docs/enrolment.md).
 type enrolmentService struct {
 	service
-	b      *base
-	roles  *roleSwitch
-	tooNew *versionrefusal.Refusals
-	proxy  *realip.Gate
-	socket *service // nil while enrolment is disabled
-	ports  ports[*enrolport.Server]
+	b       *base
+	roles   *roleSwitch
+	refused *refusals.Table
+	proxy   *realip.Gate
+	socket  *service // nil while enrolment is disabled
+	ports   ports[*enrolport.Server]
 }
 
 // newEnrolment opens the enrolment socket and port.
-func newEnrolment(ctx context.Context, b *base, tooNew *versionRefusals, roles *roleSwitch) (*enrolmentService, error) {
+func newEnrolment(ctx context.Context, b *base, refused *refusals.Table, roles *roleSwitch) (*enrolmentService, error) {
 	s := &enrolmentService{service: service{stage: stageEnrolment}, b: b, roles: roles}
 	if !b.cfg.CanEnrol() {
 		return s, nil
 	}
-	s.tooNew, s.proxy = tooNew.usedBy(&s.service), b.proxyGate("enrolment", "Enrolment")
+	s.refused, s.proxy = refused, b.proxyGate("enrolment", "Enrolment")
 	s.ports.parts = s.newParts(b, "enrolment")
 	s.show(snapshotOf("enrolment", func() *statusview.Enrolment { return s.statusIn(roles.latest()) }))
 	s.applies("rules of enrolment", func(c *config.Config) []any { return []any{&c.Auth.Force, &c.Auth.Purge, &c.Auth.KeyRequest} }, nil)
@@ -107,7 +107,7 @@ func (s *enrolmentService) usePort(ctx context.Context, cfg *config.Config) (err
 	c.Descriptors = b.budget
 	c.Proxy = s.proxy
 	c.Sockets = b.options.Sockets
-	c.Line.Release, c.Line.TooNew = b.releases.presented, s.tooNew.Note
+	c.Line.Release, c.Refusals = b.releases.presented, s.refused
 	c.Registrar, c.Log, c.Metrics = s.roles, b.taskLog("Enrolment"), b.metrics
 	if c.Line.WantPassword && old != nil && b.current().Auth.UsePassword { // a random password would lock the agents out
 		c.Line.Password, err = enrolport.ReadPassword(b.home)

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/agents/link/request"
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/agents/link/traffic"
-	"testudo/internal/agents/link/versionrefusal"
 	"testudo/internal/feature/dropwatch"
+	"testudo/internal/feature/refusalwatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/preflight"
@@ -41,7 +41,7 @@ type agentListener struct {
 // newListener opens the agents' port and the sockets through which local programs reach
 // agents. The function syslog returns the syslog ports, which the listener's status also
 // shows.
-func newListener(b *base, db *database, events events, tooNew *versionRefusals, roles *roleSwitch, syslog func() []*syslogport.Port) (*agentListener, error) {
+func newListener(b *base, db *database, events events, watch *refusalwatch.Node, roles *roleSwitch, syslog func() []*syslogport.Port) (*agentListener, error) {
 	s := &agentListener{service: service{stage: stageListener}}
 	if b.plan.Of(config.ListenerService).Mode == services.External {
 		s.show(snapshotOf("listener", statusview.ExternalOf(b.cfg.Home, config.ListenerService, "Agents connect to another program")))
@@ -53,13 +53,13 @@ func newListener(b *base, db *database, events events, tooNew *versionRefusals, 
 	if !b.plan.AcceptsAgents() {
 		return s, nil
 	}
-	if err := s.open(b, db, events, tooNew, roles); err != nil {
+	if err := s.open(b, db, events, watch, roles); err != nil {
 		return s, fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
 	}
 	return s, nil
 }
 
-func (s *agentListener) open(b *base, db *database, events events, tooNew *versionRefusals, roles *roleSwitch) (err error) {
+func (s *agentListener) open(b *base, db *database, events events, watch *refusalwatch.Node, roles *roleSwitch) (err error) {
 	cfg, options, port := b.cfg, &b.cfg.Remote.Options, listenerConfig(b)
 	var keys *localcmd.KeyRequests // asks an external enrolment for the keys of unknown agents
 	if !cfg.CanEnrol() {
@@ -69,6 +69,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	if db.moves != nil {
 		port.Arrived = db.moves.arrived
 	}
+	port.Refusals, port.HolderElsewhere = watch.Table, watch.HolderElsewhere
 	if s.listener, err = listener.New(port); err != nil {
 		return err
 	}
@@ -81,6 +82,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		db.moves.listener = s.listener
 		db.moves.requests = requests
 	}
+	watch.Port, watch.Ask = s.listener, requests.AskQuietly
 	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
 	if db.watcher != nil {
 		pushing.Changes = db.watcher.Follow()
@@ -98,7 +100,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 		Store: db.agents, Files: s.files, Groups: firstGroups{roles: roles, own: groups, mayAsk: true}, Events: events,
 		Counts: &s.counts, Answer: requests.Answer, Node: cfg.Cluster.NodeName, Host: cmp.Or(b.options.Host, host),
 		Release: b.releases.presented, IsWorker: b.isWorker, AllowHigher: cfg.Remote.Secure.HigherVersions,
-		TooNew: tooNew.usedBy(&s.service).Note, Log: b.taskLog("Agents"), Metrics: b.metrics,
+		TooNew: noteTooNew(watch.Table), Log: b.taskLog("Agents"), Metrics: b.metrics,
 	})
 	requests.Attach(s.listener)
 	s.files.Attach(s.listener)
@@ -117,6 +119,7 @@ func (s *agentListener) open(b *base, db *database, events events, tooNew *versi
 	s.run("states of agents", handler.Run)
 	s.run("shared files to agents", s.files.Run)
 	s.run("requests to agents", s.server.Run)
+	s.run("signs of life of agents", watch.Run)
 	s.watchDrops(b, dropwatch.Agents{All: s.listener.Activities, Ask: requests.AskQuietly}, roles)
 	if keys != nil {
 		s.run("requests for keys", keys.Run)
@@ -199,25 +202,4 @@ func (s *agentListener) portStatus() *statusview.Port {
 		return nil
 	}
 	return statusview.PortOf(s.listener, s.files, &s.counts)
-}
-
-// versionRefusals records the agents that are refused because they are newer than the node.
-// The enrolment port and the agents' port share it.
-type versionRefusals struct {
-	record  *versionrefusal.Refusals
-	hasTask bool
-}
-
-func newVersionRefusals(b *base) *versionRefusals {
-	return &versionRefusals{record: &versionrefusal.Refusals{Release: b.releases.presented, Health: b.health, Log: b.taskLog("Agents")}}
-}
-
-// usedBy returns the shared record of refusals. The first call also adds the record's
-// background task to s.
-func (v *versionRefusals) usedBy(s *service) *versionrefusal.Refusals {
-	if !v.hasTask {
-		v.hasTask = true
-		s.run("agents of later releases", v.record.Run)
-	}
-	return v.record
 }

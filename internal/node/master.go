@@ -56,6 +56,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterHosts,
 	(*roleRunner).masterDaemons,
 	(*roleRunner).masterDrops,
+	(*roleRunner).masterRefusals,
 	(*roleRunner).masterBalance,
 
 	// Alerts.

@@ -245,6 +245,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		backups:     backups.keeper,
 		uptime:      uptime.record,
 		heartbeat:   heartbeats.sender,
+		refusals:    newRefusalWatch(b),
 
 		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
 		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },
@@ -269,8 +270,8 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 
 // buildEvents builds the services for agents, their events and the alerts.
 func (n *instance) buildEvents(ctx context.Context) (err error) {
-	b, roles, tooNew := n.base, &n.roles, newVersionRefusals(n.base)
-	n.enrol, err = newEnrolment(ctx, b, tooNew, roles)
+	b, roles := n.base, &n.roles
+	n.enrol, err = newEnrolment(ctx, b, n.runner.refusals.Table, roles)
 	n.add(n.enrol)
 	if err != nil {
 		return err
@@ -310,7 +311,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	n.add(newAgentless(b, events))
 
 	syslog := func() []*syslogport.Port { return n.syslog.ports.servers() } // Late: n.syslog is built later
-	n.listen, err = newListener(b, n.db, events, tooNew, roles, syslog)
+	n.listen, err = newListener(b, n.db, events, n.runner.refusals, roles, syslog)
 	n.add(n.listen)
 	if err != nil {
 		return err

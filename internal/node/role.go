@@ -25,6 +25,7 @@ import (
 	"testudo/internal/feature/heartbeat"
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/outage"
+	"testudo/internal/feature/refusalwatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
@@ -142,6 +143,7 @@ type roleServices struct {
 	logins      *loginQueue
 	senders     ingesttoken.Node
 	feeds       *feedsync.Store
+	refusals    *refusalwatch.Node
 	backups     *dailybackup.Keeper // may be nil
 	uptime      *outage.Uptime      // may be nil
 	heartbeat   *heartbeat.Sender

@@ -50,6 +50,7 @@ var workerParts = []partBuilder{
 	(*roleRunner).workerDataMoves,
 	(*roleRunner).workerHosts,
 	(*roleRunner).workerDrops,
+	(*roleRunner).workerRefusals,
 	(*roleRunner).workerBalance,
 
 	// Alerts.

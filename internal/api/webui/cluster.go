@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/health"
 )
@@ -38,10 +39,15 @@ func (h *Handler) cluster(r *request) (*cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &cluster{Cluster: *all, Here: h.cfg.Node, health: health.Assess(all.Reports)}
+	reports := all.Reports
+	if !r.who.Permissions.AllowsAll("agent:read", "agent:id") {
+		reports = health.Reworded(reports, refusals.Withhold)
+	}
+	c := &cluster{Cluster: *all, Here: h.cfg.Node, health: health.Assess(reports)}
+	c.Reports = reports
 	if !r.who.Permissions.AllowsAll("cluster:read", "node:id") {
 		c.Nodes = slices.DeleteFunc(slices.Clone(c.Nodes), func(n clusterview.Node) bool { return !r.mayReadNode(n.Name) })
-		visible := health.Assess(r.readableReports(all.Reports))
+		visible := health.Assess(r.readableReports(reports))
 		c.Partial = len(c.Nodes) < len(all.Nodes) || len(visible.Problems) < len(c.health.Problems)
 		c.health = visible
 	}

@@ -211,7 +211,11 @@ func (s *Service) run(ctx context.Context, c *dapi.Call, name string, request an
 	}
 	ctx, cancel := context.WithTimeout(ctx, Masters.Timeout) // the longest; a change has no other limit
 	defer cancel()
-	return s.answer(ctx, name, payload)
+	answer, err := s.answer(ctx, name, payload)
+	if err != nil || allAgents.isMet(c.Permissions) {
+		return answer, err
+	}
+	return withholdMachines(name, answer)
 }
 
 // examine runs one doctor at a time, because each loads the ruleset and reads whole databases in

@@ -81,10 +81,11 @@ func (n need) isMet(p rbac.Permissions) bool {
 
 // Reports aren't filtered, so a reader needs the permission on all resources that they can name.
 var (
-	nodes    = []need{{"cluster:read", "node:id", "*"}}
-	agents   = slices.Concat(nodes, []need{{"agent:read", "agent:id", "*"}})
-	ruleset  = []need{{"rules:read", "rule:file", "*"}, {"decoders:read", "decoder:file", "*"}, {"lists:read", "list:file", "*"}}
-	allFiles = slices.Concat(nodes, ruleset, []need{{"group:read", "group:id", "*"}})
+	nodes     = []need{{"cluster:read", "node:id", "*"}}
+	allAgents = need{"agent:read", "agent:id", "*"}
+	agents    = slices.Concat(nodes, []need{allAgents})
+	ruleset   = []need{{"rules:read", "rule:file", "*"}, {"decoders:read", "decoder:file", "*"}, {"lists:read", "list:file", "*"}}
+	allFiles  = slices.Concat(nodes, ruleset, []need{{"group:read", "group:id", "*"}})
 	// Of the default roles, only administrator has both permissions to change.
 	admin = slices.Concat(allFiles, []need{{"cluster:update_config", "node:id", "*"}, {"security:update_config", "*:*", "*"}})
 )

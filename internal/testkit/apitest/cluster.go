@@ -117,14 +117,14 @@ func Start(t testing.TB, o Options) *Cluster {
 // newNode creates a node's home.
 func (c *Cluster) newNode(name, dir string) *Node {
 	c.t.Helper()
-	apiPort, agentPort := freeport.New(c.t), freeport.New(c.t)
+	apiPort, agentPort, enrolPort := freeport.New(c.t), freeport.New(c.t), freeport.New(c.t)
 	n := &Node{
 		Name: name, Home: dir, URL: fmt.Sprintf("https://%s:%d", loopback, apiPort),
-		AgentAddress: fmt.Sprintf("%s:%d", loopback, agentPort), cluster: c,
+		AgentAddress: fmt.Sprintf("%s:%d", loopback, agentPort), EnrolAddress: fmt.Sprintf("%s:%d", loopback, enrolPort), cluster: c,
 	}
 	spec := home.Spec{
 		Role: string(config.Worker), Name: name, Cluster: ClusterName, Key: clusterKey, Master: loopback, Port: c.port, Bind: loopback,
-		Metrics: "off", EnrolPort: freeport.New(c.t), EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback, APIPort: apiPort,
+		Metrics: "off", EnrolPort: enrolPort, EnrolBind: loopback, AgentPort: agentPort, AgentBind: loopback, APIPort: apiPort,
 	}
 	if c.masters != nil {
 		spec.Masters, spec.MastersKey = c.masters, mastersKey

@@ -28,6 +28,7 @@ type Node struct {
 	Home         string
 	URL          string // the API's URL, such as "https://127.0.0.1:5001"
 	AgentAddress string // HOST:PORT to which agents connect
+	EnrolAddress string // HOST:PORT at which agents enrol
 	// ClusterAddress is the HOST:PORT at which the node listens for other nodes, if it
 	// is the master or master-eligible.
 	ClusterAddress string

@@ -17,8 +17,6 @@ type LineOptions struct {
 	UseSourceIP  bool                  // default to the peer's address instead of "any"
 	Release      *wazuhversion.Current // the manager's release
 	AllowHigher  bool                  // agents may be newer than the manager
-	// TooNew, if set, is called for each agent that is refused for its version.
-	TooNew func(name, version string)
 }
 
 // ParseLine parses an agent's request and validates it in the order given in
@@ -34,7 +32,7 @@ func ParseLine(line []byte, peer netip.Addr, o LineOptions) (Request, error) {
 	if r.Name, err = l.name(o.Release.Get()); err != nil {
 		return Request{}, err
 	}
-	if r.Version, err = l.version(r.Name, o); err != nil {
+	if r.Version, err = l.version(o); err != nil {
 		return Request{}, err
 	}
 	if r.Groups, err = l.groups(); err != nil {
@@ -105,13 +103,10 @@ func (l *lineReader) part(prefix, word string, size int, ends string) (value str
 	return value, true, nil
 }
 
-func (l *lineReader) version(name string, o LineOptions) (string, error) {
+func (l *lineReader) version(o LineOptions) (string, error) {
 	version, present, err := l.part(" V:", "version", maxVersion, "'")
 	if err == nil && present && !o.AllowHigher && IsTooNew(version, o.Release.Get()) {
-		err = refusal("Agent version must be lower or equal to manager version")
-		if o.TooNew != nil {
-			o.TooNew(name, version)
-		}
+		err = refusal(TextTooNew)
 	}
 	return version, err
 }
@@ -136,7 +131,7 @@ func (l *lineReader) address(peer netip.Addr, ofPeer bool) (string, error) {
 	}
 	a, err := ParseAddress(text)
 	if err != nil {
-		return "", refusal("Invalid IP: ", text)
+		return "", InvalidAddress(text)
 	}
 	return a.Requested, nil
 }

@@ -295,24 +295,22 @@ func FuzzParseLine(f *testing.F) {
 func TestParseLine_FollowsTheRelease(t *testing.T) {
 	const higher = "Agent version must be lower or equal to manager version"
 	for _, test := range []struct {
-		own                    wazuhversion.Release
-		line, messages, tooNew string
+		own            wazuhversion.Release
+		line, messages string
 	}{
-		{wazuhversion.Baseline, "OSSEC A:'.hidden'", "", ""},
-		{wazuhversion.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`, ""},
-		{wazuhversion.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`, "web v4.14.7"},
-		{wazuhversion.Newest, "OSSEC A:'web' V:'v4.14.9'", "", ""},
-		{wazuhversion.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", "", ""},
+		{wazuhversion.Baseline, "OSSEC A:'.hidden'", ""},
+		{wazuhversion.Newest, "OSSEC A:'.hidden'", `["ERROR: Invalid agent name: .hidden. Unable to add agent"]`},
+		{wazuhversion.Baseline, "OSSEC A:'web' V:'v4.14.7'", `["ERROR: ` + higher + `" "ERROR: Unable to add agent"]`},
+		{wazuhversion.Newest, "OSSEC A:'web' V:'v4.14.9'", ""},
+		{wazuhversion.Release{Major: 4, Minor: 5, Patch: 4}, "OSSEC A:'web' V:'v4.14.7'", ""},
 	} {
-		var messages, tooNew string
-		_, err := ParseLine([]byte(test.line), netip.IPv6Loopback(), LineOptions{
-			Release: wazuhversion.NewCurrent(test.own), TooNew: func(name, version string) { tooNew = name + " " + version },
-		})
+		var messages string
+		_, err := ParseLine([]byte(test.line), netip.IPv6Loopback(), LineOptions{Release: wazuhversion.NewCurrent(test.own)})
 		if r, refused := errors.AsType[*Refusal](err); refused {
 			messages = fmt.Sprintf("%q", r.Messages(test.own))
 		}
-		if messages != test.messages || tooNew != test.tooNew {
-			t.Errorf("%+v: got %s and %q", test, messages, tooNew)
+		if messages != test.messages {
+			t.Errorf("%+v: got %s", test, messages)
 		}
 	}
 }

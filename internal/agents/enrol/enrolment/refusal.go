@@ -22,6 +22,8 @@ const (
 	// TextInvalidRequest is the refusal for a request that lacks the field OSSEC
 	// A:'NAME' at the expected position.
 	TextInvalidRequest = "Invalid request for new agent"
+	// TextTooNew is the refusal for an agent of a later release than the node's.
+	TextTooNew = "Agent version must be lower or equal to manager version"
 
 	// maxReply is the longest reply to an agent, in bytes. Longer replies are
 	// truncated.
@@ -124,6 +126,9 @@ func Refused(code int) *Refusal { return &Refusal{Text: codeTexts[code], Code: c
 
 // InvalidName refuses a name that is malformed or equals the node's host name.
 func InvalidName(name string) *Refusal { return refusal("Invalid agent name: ", name) }
+
+// InvalidAddress refuses a malformed address.
+func InvalidAddress(address string) *Refusal { return refusal("Invalid IP: ", address) }
 
 // DuplicateAddress returns the refusal for an address that is taken by an agent that
 // can't be replaced.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/handover"
@@ -76,6 +77,7 @@ type Config struct {
 	Burst int
 
 	Registrar Registrar
+	Refusals  *refusals.Table  // may be nil
 	Log       *slog.Logger     // may be nil
 	Metrics   *status.Registry // may be nil
 

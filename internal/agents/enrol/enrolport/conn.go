@@ -209,8 +209,9 @@ func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []
 		registration, err = s.register(ctx, c, request)
 	}
 	if err != nil {
-		return s.refuse(c, secured, request.Name, err)
+		return s.refuse(c, secured, line, request.Name, err)
 	}
+	s.cfg.Refusals.NoteEnrolled(c.peer.Addr())
 	wire.ended = peerEnded(c.net)
 	if err := s.write(c, secured, registration.Answer()); err != nil {
 		s.stats.lost.Add(1)
@@ -238,7 +239,7 @@ func (s *Server) register(ctx context.Context, c *conn, r enrolment.Request) (Re
 
 // refuse sends a refusal: the reason, then a fixed text
 // (docs/internals/enrolment-messages.md#the-reply).
-func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (result string) {
+func (s *Server) refuse(c *conn, secured *tls.Conn, line []byte, name string, err error) (result string) {
 	refusal, isRefusal := errors.AsType[*enrolment.Refusal](err)
 	if !isRefusal {
 		s.report.failed(c.peer, name, err)
@@ -247,6 +248,7 @@ func (s *Server) refuse(c *conn, secured *tls.Conn, name string, err error) (res
 		s.report.refused(c.peer, name, refusal)
 	}
 	s.stats.refused.Add(1)
+	s.cfg.Refusals.NoteRequest(line, c.peer.Addr(), refusal)
 	if err := s.write(c, secured, refusal.Messages(s.cfg.Line.Release.Get())...); err == nil {
 		_ = s.linger(c) // ignore the error: we don't track whether a refusal arrives
 	}
@@ -332,5 +334,8 @@ func (s *Server) noRequest(c *conn, err error) {
 		s.stats.noTLS.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "no tls")
 		s.report.noTLS(c.peer, err)
+		if isAboutClientCertificate(err) {
+			s.cfg.Refusals.NoteCertificate(c.peer.Addr(), err)
+		}
 	}
 }

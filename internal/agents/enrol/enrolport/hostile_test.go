@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/platform/logging"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -369,8 +370,9 @@ func TestServer_ClientCertificates(t *testing.T) {
 			}
 		}
 	}
-	p := open(t, func(c *Config) { c.ClientCA = a.file })
-	strict := open(t, func(c *Config) { c.ClientCA, c.VerifyHost = a.file, true })
+	refused, wantRefused := refusals.NewTable(nil, nil, nil), 0
+	p := open(t, func(c *Config) { c.ClientCA, c.Refusals = a.file, refused })
+	strict := open(t, func(c *Config) { c.ClientCA, c.VerifyHost, c.Refusals = a.file, true, refused })
 	for _, tt := range clientCertificates() {
 		from := a
 		if tt.untrusted {
@@ -393,8 +395,15 @@ func TestServer_ClientCertificates(t *testing.T) {
 				if (string(said) == accepted("web-01", "any")) != want || !want && len(said) > 0 {
 					t.Errorf("%s, %s, host check %t: %q", tt.name, tls.VersionName(version), at == strict, said)
 				}
+				if !want {
+					wantRefused++
+				}
 				c.Close()
 			}
 		}
 	}
+	check.Eventually(t, "each refusal is counted", func() bool {
+		entries := refused.Report().Entries
+		return len(entries) == 1 && entries[0].Machine.Reason == refusals.BadCertificate && entries[0].Tries == wantRefused
+	})
 }

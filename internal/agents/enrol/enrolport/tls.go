@@ -72,6 +72,13 @@ func pool(authorities []*x509.Certificate) *x509.CertPool {
 // errOtherHost is returned when a certificate doesn't match the host.
 var errOtherHost = errors.New("the certificate is for another host")
 
+// isAboutClientCertificate reports whether a handshake failed because the client's certificate is
+// missing or invalid. Package tls has no error value for a missing one.
+func isAboutClientCertificate(err error) bool {
+	_, isInvalid := errors.AsType[*tls.CertificateVerificationError](err)
+	return isInvalid || errors.Is(err, errOtherHost) || strings.Contains(err.Error(), "didn't provide a certificate")
+}
+
 // checkPeer checks that the peer's certificate is valid for the peer's IP address.
 func checkPeer(state tls.ConnectionState, peer netip.Addr) error {
 	if len(state.PeerCertificates) == 0 {

@@ -104,7 +104,7 @@ type Config struct {
 	AllowHigher bool
 	// TooNew, if set, is called for each agent that is refused for its version. It must
 	// not block.
-	TooNew func(name, version string)
+	TooNew func(id agent.ID, from listener.Peer, version string)
 
 	Log     *slog.Logger
 	Metrics *status.Registry // may be nil

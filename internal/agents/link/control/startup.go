@@ -21,7 +21,7 @@ const (
 )
 
 var (
-	higherVersionMessage = []byte(`#!-err {"message":"Agent version must be lower or equal to manager version"}`)
+	higherVersionMessage = []byte(`#!-err {"message":"` + enrolment.TextTooNew + `"}`)
 	noVersionMessage     = []byte(`#!-err {"message":"Couldn't retrieve version"}`)
 )
 
@@ -39,7 +39,7 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeNoVersion})
 	case !h.c.AllowHigher && enrolment.IsTooNew(version, h.c.Release.Get()):
 		if h.c.TooNew != nil {
-			h.c.TooNew(from.Name, version)
+			h.c.TooNew(id, from, version)
 		}
 		h.reply(id, from, higherVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeHigherVersion, version: new("Wazuh " + version)})

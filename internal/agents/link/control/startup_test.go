@@ -3,13 +3,16 @@ package control
 import (
 	"testing"
 
+	"testudo/internal/agents/link/listener"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
 )
 
 func TestStartup_FollowsTheRelease(t *testing.T) {
 	h, sender, _ := newHandler(&fakeStore{})
 	var refused []string
-	h.c.Release, h.c.TooNew = new(wazuhversion.Current), func(_, version string) { refused = append(refused, version) }
+	h.c.Release = new(wazuhversion.Current)
+	h.c.TooNew = func(_ agent.ID, _ listener.Peer, version string) { refused = append(refused, version) }
 	startup := []byte(startupMark + `{"version":"v4.14.7"}`)
 	h.Control(peer(1), startup)
 	h.c.Release.Set(wazuhversion.Newest)

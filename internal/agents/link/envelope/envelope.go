@@ -90,6 +90,14 @@ func SplitID(wire []byte) (id, sealed []byte, err error) {
 	return id, sealed, nil
 }
 
+// IsSealed reports whether a message without its id prefix has a cipher's mark and whole blocks. It
+// tells an agent with an unknown key from garbage.
+func IsSealed(sealed []byte) bool {
+	const smallestBlock = 8 // Blowfish's; that of AES is twice as large
+	_, encrypted, err := splitMark(sealed)
+	return err == nil && len(encrypted) > 0 && len(encrypted)%smallestBlock == 0
+}
+
 // splitMark parses a message's cipher prefix, "#AES:" or ":", and returns the cipher
 // and the ciphertext.
 func splitMark(sealed []byte) (Cipher, []byte, error) {

@@ -83,6 +83,12 @@ type link struct {
 	remote       netip.AddrPort
 	registration *registration // the agent's client.keys entry when the link was created
 	handshake    handshake
+
+	number    uint64 // see Link
+	first     uint64
+	began     time.Time
+	isResumed bool
+	rival     *rival // guarded by agentState.linkMu
 }
 
 // agentState is the listener's in-memory state of one agent. It survives a change of

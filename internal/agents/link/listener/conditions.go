@@ -7,32 +7,17 @@ import (
 	"syscall"
 	"time"
 
-	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 
-const (
-	// healthInterval is how often the health conditions are updated from the counters.
-	healthInterval = time.Minute
-	// manyRefusals and fewRefusals are the thresholds, in refused messages per minute,
-	// at which the health condition manyRefused is raised and cleared. An agent with a
-	// wrong key retries every 10 s, so they correspond to ten and five such agents.
-	manyRefusals = 60
-	fewRefusals  = 30
-)
+// healthInterval is how often the health conditions are updated from the counters.
+const healthInterval = time.Minute
 
 // cannotAccept means that the system fails to accept connections.
 var cannotAccept = status.Declaration{
 	Name:     "agents-not-accepted",
 	Severity: status.Critical,
 	Title:    "Agents can't connect",
-}
-
-// manyRefused means that 60 messages a minute arrive without a valid key.
-var manyRefused = status.Declaration{
-	Name:     "agents-refused",
-	Severity: status.Warning,
-	Title:    "Agents without a valid key are refused",
 }
 
 // eventsLost means that events were lost before the analysis, within the last ten minutes.
@@ -44,7 +29,7 @@ var eventsLost = status.Declaration{
 
 // healthCounters holds the counter values at the previous health check.
 type healthCounters struct {
-	acceptFailures, refused, drops uint64
+	acceptFailures, drops uint64
 }
 
 // watchHealth updates the health conditions on every tick until stop is closed.
@@ -67,21 +52,12 @@ func (l *Listener) watchHealth(ticks <-chan time.Time, stop <-chan struct{}) {
 // changed since the previous check. last holds the counters from that check; the result
 // holds the current ones.
 func (l *Listener) updateConditions(last healthCounters, s *Statistics) healthCounters {
-	next := healthCounters{acceptFailures: s.AcceptFailures, refused: s.Refused[UnknownAgent] + s.Refused[WrongKey], drops: s.Drops}
+	next := healthCounters{acceptFailures: s.AcceptFailures, drops: s.Drops}
 	if next.drops > last.drops {
 		l.log.Warn("The kernel dropped datagrams of agents, whose senders are unknown. "+lossRemedy(s), slog.Uint64("datagrams", next.drops-last.drops))
 	}
 	if next.acceptFailures == last.acceptFailures {
 		l.c.Health.Clear(cannotAccept)
-	}
-	switch refused := next.refused - last.refused; {
-	case refused >= manyRefusals:
-		l.c.Health.Raise(manyRefused,
-			fmt.Sprintf("Refused %d messages from agents without a valid key in the last minute. The latest: %s",
-				refused, logging.Cut(*l.keyRefusal.Load())),
-			"Enrol these agents again. On a worker, first check with 'testudo doctor' that it has the master's client.keys.")
-	case refused < fewRefusals:
-		l.c.Health.Clear(manyRefused)
 	}
 	return next
 }

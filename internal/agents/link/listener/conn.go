@@ -56,9 +56,10 @@ type conn struct {
 
 	// The fields in this group belong to the reading goroutine.
 	sender       sender
-	partial      []byte // incomplete frame left from the previous read
-	greeting     []byte // the latest start-up message or keep-alive, still encrypted; see begin
-	isResuming   bool   // the greeting is being handled again
+	partial      []byte        // incomplete frame left from the previous read
+	greeting     []byte        // the latest start-up message or keep-alive, still encrypted; see begin
+	isResuming   bool          // the greeting is being handled again
+	resumedAge   time.Duration // the age of the link at the restart
 	received     readResult
 	backlog      eventqueue.Buffer // events that the analysis engine hasn't accepted yet
 	previous     *conn             // the agent's previous connection, whose events must be delivered first
@@ -304,6 +305,7 @@ func (c *conn) handleMessage(now time.Time, wire []byte) (ok bool) {
 			}
 		}
 		c.l.refuse(err, c.remote, c.number)
+		c.l.noteAttempt(err, wire, c.remote.Addr(), false)
 	}
 	return err == nil
 }

@@ -22,6 +22,7 @@ type connState struct {
 	Remote   netip.AddrPort `json:"remote"`
 	Greeting []byte         `json:"greeting,omitempty"`
 	Partial  []byte         `json:"partial,omitempty"`
+	Age      time.Duration  `json:"age,omitempty"` // of its link
 }
 
 func (l *Listener) tcpPort() handover.Port {
@@ -78,7 +79,13 @@ func (c *conn) pause(evenIfAnswered bool) {
 
 // handOver leaves a paused connection and its unread data to the next listener.
 func (c *conn) handOver() {
-	state, _ := json.Marshal(connState{c.remote, c.greeting, c.partial}) // can't fail for these types
+	var age time.Duration
+	if a := c.agent.Load(); a != nil {
+		if k := a.link.Load(); k != nil {
+			age = time.Since(k.began)
+		}
+	}
+	state, _ := json.Marshal(connState{c.remote, c.greeting, c.partial, age}) // can't fail for these types
 	c.l.c.Sockets.KeepConn(c.l.tcpPort(), c.tcp, state)
 	c.closeNow()
 }
@@ -108,6 +115,7 @@ func (c *conn) begin(state *connState) bool {
 	}
 	c.remote = state.Remote
 	c.partial = state.Partial
+	c.resumedAge = state.Age
 	c.isResuming = true
 	defer func() { c.isResuming = false }()
 	return state.Greeting == nil || c.handleMessage(time.Now(), state.Greeting)

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
@@ -26,7 +27,8 @@ type keyTable struct {
 	log, invalid *slog.Logger // invalid limits the lines about invalid addresses
 	// eager gives every agent a state at once. A message counter must be reset when its agent's
 	// key changes, even if the agent hasn't sent anything yet.
-	eager bool
+	eager    bool
+	refusals *refusals.Table
 
 	followMu sync.Mutex // serialises follow, and guards the fields in this group
 	cursor   keytable.Cursor
@@ -44,7 +46,10 @@ func newKeyTable(c Config) *keyTable {
 	if c.Keys == nil {
 		c.Keys = keytable.Open(keytable.File{Home: c.Home})
 	}
-	return &keyTable{table: c.Keys, log: c.Log, invalid: logging.Limited(c.Log), eager: c.VerifyCounters, agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{}}
+	return &keyTable{
+		table: c.Keys, log: c.Log, invalid: logging.Limited(c.Log), eager: c.VerifyCounters, refusals: c.Refusals,
+		agents: map[string]*agentState{}, addresses: map[netip.Addr]*agentState{},
+	}
 }
 
 // byID returns the agent with the given id, or nil. Ids are compared as text.
@@ -214,7 +219,7 @@ func (t *keyTable) recheck(id string) {
 	}
 	if !t.update(a) {
 		delete(t.agents, id)
-		a.registration.Store(nil)
+		t.refusals.NoteRemoved(a.number(), a.registration.Swap(nil).name)
 		a.resetCounter()
 	}
 }

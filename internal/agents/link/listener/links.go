@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/agents/link/envelope"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -17,7 +18,8 @@ const closeWait = 500 * time.Millisecond
 // one current connection (agentState.link): the one that carried its latest control
 // message. While that connection is open, messages from elsewhere are refused, unless
 // the agent has been silent for Config.OvertakeAfter.
-func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.Time, isControl bool) bool {
+func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) bool {
+	_, isControl := m.IsControl()
 	for waited := false; ; waited = true {
 		current := a.link.Load()
 		if current != nil && current.isFrom(c, from) || c != nil && c.replaced.Load() {
@@ -29,7 +31,7 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 		if free {
 			if isControl {
 				a.noteLink(now)
-				a.link.Store(&link{conn: c, remote: from, registration: a.registration.Load()})
+				l.storeLink(a, &link{conn: c, remote: from, registration: a.registration.Load(), first: m.Counter.Number(), began: now})
 			}
 			if c != nil {
 				c.previous = former

@@ -16,7 +16,9 @@ import (
 	"net/netip"
 	"time"
 
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -108,6 +110,10 @@ type Config struct {
 	// Arrived, if set, is called when an agent connects, before its events are passed on. It gets the
 	// counter of the first message, and the agent's stay until then. It must not block.
 	Arrived func(id string, first envelope.Counter, before Stay)
+	// HolderElsewhere, if set, is called for the first message of each connection. It reports whether
+	// another machine uses the agent's key at another node. It may block only if mayWait is set.
+	HolderElsewhere func(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (holder refusals.Place, exists bool)
+	Refusals        *refusals.Table // may be nil
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil

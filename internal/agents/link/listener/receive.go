@@ -150,14 +150,11 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 // admit checks that the agent isn't already using another connection and, if
 // configured, that the message's counter is new. Errors are of type refusal.
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
-	_, isControl := m.IsControl()
-	if !l.claim(s.agent, c, from, now, isControl) {
-		return refusal{
-			reason: InUse,
-			agent:  s.agent.id,
-			level:  slog.LevelWarn,
-			text:   fmt.Sprintf("Agent key already in use: agent ID '%s'", s.agent.id),
-		}
+	if err := l.checkElsewhere(s.agent, c, from); err != nil {
+		return err
+	}
+	if !l.claim(s.agent, c, from, now, m) {
+		return l.inUse(s, m.Counter.Number())
 	}
 	if c == nil || !c.isResuming {
 		if err := l.counters.accept(s, m); err != nil {

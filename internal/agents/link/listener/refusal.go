@@ -1,10 +1,16 @@
 package listener
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"time"
+
+	"testudo/internal/agents/enrol/refusals"
+	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/agent"
 )
 
 // refusal is the error for a refused message.
@@ -17,6 +23,8 @@ type refusal struct {
 	// undecrypted is set if decryption failed. Over TCP, a second log line then names
 	// the connection.
 	undecrypted bool
+	// holder is set if another machine is known to use the key.
+	holder refusals.Place
 }
 
 // isKeyProblem reports whether the agent's key is unknown or wrong.
@@ -56,9 +64,6 @@ func (l *Listener) requestKey(err error) {
 func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	var r refusal
 	known := errors.As(err, &r)
-	if r.isKeyProblem() {
-		l.keyRefusal.Store(&r.text)
-	}
 	l.count.refused[r.reason].Add(1)
 	if !known {
 		return
@@ -70,5 +75,30 @@ func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	l.dropped.NoteEach(r.level, r.reason.String(), sender, r.text, slog.String("from", from.String()))
 	if r.undecrypted && connection > 0 {
 		l.undecrypted.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
+	}
+}
+
+// machineReasons holds the reasons for which a refused message counts as the attempt of a machine.
+var machineReasons = [reasons]refusals.Reason{
+	UnknownAgent: refusals.UnknownAgent,
+	WrongAddress: refusals.WrongAddress,
+	WrongKey:     refusals.WrongKey,
+	Repeated:     refusals.OldCounter,
+	InUse:        refusals.KeyInUse,
+}
+
+// noteAttempt passes a refused message to Config.Refusals, unless it is garbage or its sender may be
+// an agent that works.
+func (l *Listener) noteAttempt(err error, wire []byte, from netip.Addr, isUDP bool) {
+	r, _ := errors.AsType[refusal](err)
+	sent, sealed, _ := envelope.SplitID(wire)
+	text := cmp.Or(r.agent, string(sent))
+	id, invalid := agent.ParseID(text)
+	switch {
+	case machineReasons[r.reason] == "", !envelope.IsSealed(sealed), text != "" && invalid != nil:
+	case r.reason == InUse && !r.holder.Address.IsValid():
+	case r.reason == Repeated && isUDP && time.Since(l.Stay(text).Heard) < datagramStay: // networks repeat and reorder datagrams
+	default:
+		l.c.Refusals.Note(refusals.Attempt{Reason: machineReasons[r.reason], Agent: id, From: from, IsUDP: isUDP, Obstacle: refusals.Obstacle{Holder: r.holder}})
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/droppedinput"
@@ -59,7 +60,9 @@ type Listener struct {
 
 	cannotReopen atomic.Bool // another program has taken the closed TCP port
 
-	keyRefusal atomic.Pointer[string] // why a message was last refused for an unknown or wrong key
+	linksMu sync.Mutex
+	links   uint64                 // number of the latest link
+	recent  [maxRecent]*agentState // the agents of the latest links, by their numbers
 }
 
 // withDefaults returns c with defaults for its zero fields.
@@ -267,6 +270,9 @@ func (l *Listener) add(ctx context.Context, tcp *net.TCPConn, state *connState) 
 	l.accepted++
 	c, ok := l.wrap(tcp, l.accepted)
 	if !ok || !l.pending.enter(ctx, c) {
+		if ok && ctx.Err() == nil {
+			l.c.Refusals.Note(refusals.Attempt{Reason: refusals.NoRoom, From: c.remote.Addr()})
+		}
 		_ = tcp.Close()
 		return
 	}

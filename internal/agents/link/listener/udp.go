@@ -85,6 +85,7 @@ func (d *udpServer) handleMessage(wire []byte, from netip.AddrPort) {
 	if err != nil {
 		d.l.requestKey(err)
 		d.l.refuse(err, client, 0)
+		d.l.noteAttempt(err, wire, client.Addr(), true)
 		return
 	}
 	if text, ok := m.IsControl(); ok {

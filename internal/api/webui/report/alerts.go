@@ -25,8 +25,8 @@ const (
 	silenceQuery = healthCondition + "source-silent*"
 	dropQuery    = healthCondition + "agent-dropped-lines"
 	lossQuery    = healthCondition + "(cluster-outage* or node-down or no-master or agents-events-lost or agents-fell-silent or " +
-		"agents-not-accepted or agents-port-closed or agents-refused or agent-data-* or alerts-lost or " +
-		"analysis-alerts-not-written or analysis-not-started or master-raises-no-alerts or " +
+		"agents-not-accepted or agents-port-closed or agents-refused or agents-share-key or agents-turned-away* or " +
+		"agent-data-* or alerts-lost or analysis-alerts-not-written or analysis-not-started or master-raises-no-alerts or " +
 		"journald-unreadable or localfile-unreadable or sender-batch-refused or spool-* or syslog-lost-*)"
 	outageQuery = "rule:(203 or 204 or 504 or 506)" // an agent's buffer is full, or the agent has disconnected or stopped
 )

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -74,6 +75,19 @@ func FindingOf(c status.Condition) Finding {
 		Shared:    c.Shared,
 		Planned:   c.Planned,
 	}
+}
+
+// Reworded returns a copy of the reports in which reword has replaced the text of each finding.
+func Reworded(reports []Report, reword func(name, text string) string) []Report {
+	reports = slices.Clone(reports)
+	for i := range reports {
+		findings := slices.Clone(reports[i].Findings)
+		for j, f := range findings {
+			findings[j].Text = reword(f.Name, f.Text)
+		}
+		reports[i].Findings = findings
+	}
+	return reports
 }
 
 // condition is the inverse of FindingOf.

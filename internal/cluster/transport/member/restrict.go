@@ -31,6 +31,8 @@ var workerCommands = []string{
 	"t_sightings", "t_logins", "t_dropped", "t_ask_me",
 	// the data of an agent that has left a node; datamove.Keeper refuses that of a connected one
 	"t_data",
+	// where an agent is connected
+	"t_holder",
 	// the state of the nodes; t_restart gives a restricted worker only its report, and t_balance
 	// also lets it drain itself
 	"get_nodes", "get_health", "t_why", "t_restart", "t_balance",

@@ -1,0 +1,172 @@
+package refusalwatch
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"time"
+
+	"testudo/internal/agents/enrol/refusals"
+	"testudo/internal/cluster/exchange/fanout"
+	"testudo/internal/cluster/transport/operator"
+	"testudo/internal/cluster/transport/session"
+	"testudo/internal/installation/agent"
+	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
+)
+
+const (
+	// hurriedInterval replaces roundInterval while a clone may be connected.
+	hurriedInterval = 250 * time.Millisecond
+	// relistInterval is how often the master forgets where agents are, and has the nodes list them
+	// again. That drops the removed agents.
+	relistInterval = time.Hour
+)
+
+// Master is the master's end.
+type Master struct {
+	Node    *Node
+	Cluster *fanout.Cluster
+	Judge   *refusals.Judge
+	Health  *status.Board
+
+	// These fields belong to Run.
+	clones   *cloneFinder
+	cursors  map[string]cursor // by node
+	relisted time.Time
+	orders   []nodeOrder // for the next round
+	holders  map[agent.ID]refusals.Place
+}
+
+// cursor says up to which link the master knows a node's arrivals.
+type cursor struct {
+	session *session.Session // nil for the master itself
+	newest  uint64
+}
+
+// Offer implements member.Exchange.
+func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
+	mux.Offer(feature)
+	answer := func(ctx context.Context, id agent.ID) (refusals.Place, error) {
+		return m.holder(ctx, id, s.Name()), nil
+	}
+	fanout.HandleSlow(mux, holderCommand.Name, fanout.MaxRequest, operator.Handle(holderCommand, answer))
+	return nil
+}
+
+// holder returns where an agent is connected, apart from the asking node. A node that doesn't answer
+// holds no agent.
+func (m *Master) holder(ctx context.Context, id agent.ID, asker string) refusals.Place {
+	isOther := func(node string) bool { return node != asker }
+	states, _ := m.ask(ctx, isOther, func(string) request { return request{Links: []agent.ID{id}} })
+	return holdersIn(states)[id]
+}
+
+// ask returns the states of the selected nodes, and the nodes that gave none.
+func (m *Master) ask(ctx context.Context, only func(node string) bool, requestFor func(node string) request) (map[string]state, []fanout.Gap) {
+	return fanout.Ask(ctx, m.Cluster, fanout.Question[state]{
+		Feature: feature,
+		Timeout: nodeTimeout,
+		Only:    only,
+		Own:     func(context.Context) (state, error) { return m.Node.answer(requestFor(m.Cluster.Self)), nil },
+		Worker: func(ctx context.Context, s *session.Session) (state, error) {
+			return fanout.Call(ctx, s, nodeCommand, requestFor(s.Name()), maxStateBytes)
+		},
+	})
+}
+
+// Run holds the rounds until ctx ends.
+func (m *Master) Run(ctx context.Context) error {
+	m.Node.find.Store(new(findHolder(func(ctx context.Context, id agent.ID) refusals.Place { return m.holder(ctx, id, m.Cluster.Self) })))
+	defer m.Node.find.Store(nil)
+	board := m.Health.Scope()
+	defer board.ClearOwn()
+	for lifecycle.WaitTick(ctx, roundInterval) {
+		for m.round(ctx, board) && lifecycle.Sleep(ctx, hurriedInterval) {
+		}
+	}
+	return nil
+}
+
+// round asks all nodes and updates the findings. It reports whether the next round is urgent.
+func (m *Master) round(ctx context.Context, board *status.Board) (isUrgent bool) {
+	began := time.Now()
+	if m.clones == nil || began.Sub(m.relisted) > relistInterval {
+		m.clones, m.cursors, m.relisted = newCloneFinder(), map[string]cursor{}, began
+	}
+	suspects := m.clones.next()
+	requests, sessions := m.requests(slices.Concat(suspects, firstAgents(m.Judge.Agents())))
+	isPlanned := func(node string) bool { return requests[node].Round != nil }
+	states, gaps := m.ask(ctx, isPlanned, func(node string) request { return requests[node] })
+	if ctx.Err() != nil {
+		return false
+	}
+
+	now := time.Now()
+	orders := m.clones.examine(suspects, states, now, now.Sub(began))
+	isUrgent = len(m.orders)+len(orders) > 0 // the next round brings the answers to this round's orders
+	m.orders, m.holders = orders, holdersIn(states)
+	for _, gap := range gaps {
+		delete(m.cursors, gap.Node) // its suspects were dropped, so it lists its agents again
+	}
+
+	keys, reports := m.Judge.Keys.Text(), map[string]refusals.Report{}
+	for node, s := range states {
+		m.cursors[node] = cursor{sessions[node], s.Newest}
+		for _, id := range s.Arrived {
+			if _, exists := keys.Key(id); exists && m.clones.arrive(id, node) {
+				isUrgent = true
+			}
+		}
+		if node != m.Cluster.Self {
+			s.Refusals.Entries = slices.DeleteFunc(s.Refusals.Entries, isNodesOwn)
+		}
+		reports[node] = s.Refusals
+	}
+	m.Judge.Update(now, reports)
+	board.Replace(m.Judge.Conditions(ctx, connectionsIn(states)))
+	return isUrgent
+}
+
+// requests returns a round's request for each node, and the sessions to which their cursors belong.
+func (m *Master) requests(links []agent.ID) (map[string]request, map[string]*session.Session) {
+	slices.Sort(links)
+	links = slices.Compact(links)
+	names, shared := m.Cluster.Names(), m.sharedKeys()
+	requests, sessions := map[string]request{}, map[string]*session.Session{}
+	for _, node := range names {
+		sessions[node] = m.Cluster.Session(node)
+		r := &round{Shared: shared}
+		switch known := m.cursors[node]; {
+		case len(names) == 1:
+		case known.session == sessions[node]:
+			r.Since = &known.newest
+		default:
+			r.Since = new(uint64)
+		}
+		for _, o := range m.orders {
+			if o.link.node == node {
+				r.Orders = append(r.Orders, o.order)
+			}
+		}
+		requests[node] = request{Links: links, Round: r}
+	}
+	return requests, sessions
+}
+
+// sharedKeys returns the keys that all nodes must guard: those of the refused clones, and those of
+// the clones that this round evicts.
+func (m *Master) sharedKeys() (list []sharedKey) {
+	rivals := m.Judge.SharedKeys()
+	for _, o := range m.orders {
+		if o.Holder.Node != "" {
+			rivals[o.Agent] = slices.Concat([]netip.Addr{o.link.Address}, rivals[o.Agent])
+		}
+	}
+	for id, addresses := range rivals {
+		if len(list) < maxAgents {
+			list = append(list, sharedKey{Agent: id, Rivals: addresses, Holder: m.holders[id]})
+		}
+	}
+	return list
+}
