@@ -2,6 +2,7 @@ package trustedtime
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -28,6 +29,17 @@ func (c *Clock) remember(next change) {
 	c.history = append(c.history, next)
 }
 
+// changes returns a copy of the history.
+func (c *Clock) changes() []change {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.advance()
+	return slices.Clone(c.history)
+}
+
 // Spell is a stretch in which the wall clock was wrong.
 type Spell struct {
 	From, To time.Time     // as the clock showed them; From is zero if the spell has no known start
@@ -37,15 +49,8 @@ type Spell struct {
 // Spells returns the stretches in which the wall clock was wrong, the latest first. lead is how far
 // it is ahead now. After a pause of its machine, a node can't tell that its clock wasn't behind.
 func (c *Clock) Spells(lead time.Duration) (spells []Spell) {
-	var history []change
-	if c != nil {
-		c.mu.Lock()
-		c.advance()
-		history = slices.Clone(c.history)
-		c.mu.Unlock()
-	}
 	s := Spell{To: time.Now().Round(0), Off: lead}
-	for _, j := range slices.Backward(history) {
+	for _, j := range slices.Backward(c.changes()) {
 		s.From = j.To
 		spells = append(spells, s)
 		s = Spell{To: j.From, Off: j.offBefore(s.Off)}
@@ -68,11 +73,20 @@ func (j change) offBefore(after time.Duration) time.Duration {
 	return after
 }
 
-// Cutoff returns a time before which all of this node's stamps are surely older than age. It is
-// earlier than Earliest minus age while stamps from a clock that was behind may be younger than they look.
+// Cutoff returns a time before which all of this node's stamps are surely older than age. Jumps on
+// probation don't count towards the age, and stamps from a clock that was behind count from their true time.
 func (c *Clock) Cutoff(age time.Duration) time.Time {
-	cutoff := c.Earliest().Add(-age)
-	limit := time.Now().Round(0).Add(-age)
+	now, _, lead := c.doubts()
+	limit := now.Add(-age)
+	cutoff := limit
+	for _, j := range slices.Backward(c.forwardJumps()) {
+		if cutoff.Before(j.At) {
+			cutoff = cutoff.Add(-j.Size)
+		}
+	}
+	if byOthers := limit.Add(-lead); byOthers.Before(cutoff) {
+		cutoff = byOthers
+	}
 	for _, s := range c.Spells(0) {
 		first := limit.Add(s.Off) // the spell's stamp for limit
 		if first.Before(s.From) {
@@ -83,4 +97,61 @@ func (c *Clock) Cutoff(age time.Duration) time.Time {
 		}
 	}
 	return cutoff
+}
+
+// StepTimes returns what the wall clock showed just before and just after each time that it was set.
+func (c *Clock) StepTimes() (times []time.Time) {
+	for _, j := range c.changes() {
+		if j.IsStep {
+			times = append(times, j.From, j.To)
+		}
+	}
+	return times
+}
+
+// Age returns the least time that has passed since this cluster made a stamp. A stamp in the future
+// counts from the time when the clock was ahead, or else from the node's start.
+func (c *Clock) Age(stamp time.Time) time.Duration {
+	now := time.Now().Round(0)
+	age := now.Sub(stamp)
+	for _, j := range c.forwardJumps() {
+		if stamp.Before(j.At.Add(-minJump)) {
+			age -= j.Size
+		}
+	}
+	age = max(age, 0)
+	isFuture := stamp.After(now.Add(minJump))
+	if isFuture && c != nil {
+		age = time.Since(c.started)
+	}
+	for _, s := range c.Spells(0) {
+		if stamp.Before(s.From) || stamp.After(s.To) {
+			continue
+		}
+		corrected := max(now.Sub(stamp)+s.Off, 0)
+		if isFuture || corrected < age {
+			age = corrected
+			isFuture = false
+		}
+	}
+	return age
+}
+
+// Describe words the error of a clock, as in "2 days behind".
+func Describe(off time.Duration) string {
+	const day = 24 * time.Hour
+	unit, name := time.Second, "seconds"
+	switch size := off.Abs(); {
+	case size >= 2*day-time.Hour:
+		unit, name = day, "days"
+	case size >= 2*time.Hour:
+		unit, name = time.Hour, "hours"
+	case size >= 2*time.Minute:
+		unit, name = time.Minute, "minutes"
+	}
+	direction := "ahead"
+	if off < 0 {
+		direction = "behind"
+	}
+	return fmt.Sprintf("%d %s %s", int64(off.Abs().Round(unit)/unit), name, direction)
 }

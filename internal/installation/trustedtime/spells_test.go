@@ -88,3 +88,32 @@ func TestCutoff(t *testing.T) {
 		}
 	})
 }
+
+func TestCutoff_RunningTimeCountsDuringAProbation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, stamp := Jumped(40*day), time.Now()
+		time.Sleep(2 * time.Hour)
+		if cutoff, age := c.Cutoff(time.Hour), c.Age(stamp); time.Since(cutoff) != time.Hour || age != 2*time.Hour {
+			t.Errorf("got the cutoff %v, and the age %v", cutoff, age)
+		}
+	})
+}
+
+func TestAge(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stamp := time.Now().Add(-time.Minute)
+		ahead, behind, jumped := Stepped(year, time.Hour), Stepped(-year, time.Hour), Jumped(year)
+		time.Sleep(time.Hour)
+		for name, got := range map[string]time.Duration{
+			"a right stamp":           behind.Age(stamp.Add(-day)) - day,
+			"the clock was ahead":     ahead.Age(stamp.Add(year)),
+			"the clock was behind":    behind.Age(stamp.Add(-year)),
+			"the clock has jumped":    jumped.Age(stamp.Add(-year)),
+			"another clock was ahead": behind.Age(stamp.Add(year)) + time.Minute,
+		} {
+			if got != 61*time.Minute {
+				t.Errorf("%s: got %v", name, got)
+			}
+		}
+	})
+}

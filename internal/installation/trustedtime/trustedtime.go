@@ -40,6 +40,7 @@ const (
 
 // jump is a change of the wall clock that is on probation.
 type jump struct {
+	At   time.Time     `json:"at"`   // the wall clock just after it
 	Size time.Duration `json:"size"` // negative if the clock went back
 	Wait time.Duration `json:"wait"` // the running time until it is trusted
 }
@@ -57,6 +58,8 @@ var file = statefile.File[saved]{Name: layout.TrustedTime, Mode: 0o640, Version:
 
 // Clock brackets the true time. A nil Clock trusts the wall clock. It is safe for concurrent use.
 type Clock struct {
+	started time.Time
+
 	mu    sync.Mutex
 	read  time.Time     // the last reading of time.Now
 	jumps []jump        // the oldest first; all have the same direction
@@ -69,7 +72,7 @@ type Clock struct {
 // Load returns the Clock of the home dir. Without a usable file, it trusts the present date.
 // The error only explains that, and the Clock is never nil.
 func Load(dir string) (*Clock, error) {
-	c := &Clock{read: time.Now()}
+	c := &Clock{started: time.Now(), read: time.Now()}
 	s, err := statefile.LoadFrom(dir, file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
@@ -99,7 +102,7 @@ func (c *Clock) resume(s saved) {
 // Jumped returns the Clock of a node that starts now, and has last run some time ago by its wall
 // clock. It is for tests.
 func Jumped(by time.Duration) *Clock {
-	c := &Clock{read: time.Now()}
+	c := &Clock{started: time.Now(), read: time.Now()}
 	c.resume(saved{Wall: c.read.Round(0).Add(-by)})
 	return c
 }
@@ -107,7 +110,7 @@ func Jumped(by time.Duration) *Clock {
 // Stepped returns the Clock of a running node whose wall clock has shown another time for a while,
 // and is set to the present time now. off is positive if it was ahead. It is for tests.
 func Stepped(off, lasted time.Duration) *Clock {
-	c := &Clock{read: time.Now().Round(0).Add(off - lasted)}
+	c := &Clock{started: time.Now(), read: time.Now().Round(0).Add(off - lasted)}
 	c.pass(0, off)
 	c.read = time.Now()
 	c.pass(0, -off)
@@ -130,6 +133,12 @@ func (c *Clock) Latest() time.Time {
 // at intervals.
 func (c *Clock) HasPassed(t time.Time) bool { return !c.Earliest().Before(t) }
 
+// Unproven returns the sum of the jumps that are on probation.
+func (c *Clock) Unproven() time.Duration {
+	_, unproven, _ := c.doubts()
+	return unproven
+}
+
 // SetLead says how far the wall clock is ahead of the other nodes' clocks, or 0 if they agree.
 // The Clock allows for either side being right.
 func (c *Clock) SetLead(lead time.Duration) {
@@ -151,6 +160,17 @@ func (c *Clock) doubts() (now time.Time, unproven, lead time.Duration) {
 	defer c.mu.Unlock()
 	c.advance()
 	return c.read.Round(0), c.unproven(), c.lead
+}
+
+// forwardJumps returns the jumps ahead that are on probation, the oldest first.
+func (c *Clock) forwardJumps() []jump {
+	if c == nil {
+		return nil
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.advance()
+	return slices.DeleteFunc(slices.Clone(c.jumps), func(j jump) bool { return j.Size < 0 })
 }
 
 func (c *Clock) unproven() (sum time.Duration) {
@@ -180,6 +200,9 @@ func (c *Clock) pass(elapsed, step time.Duration) {
 	c.remember(change{From: now.Add(-step), To: now.Add(-elapsed), Size: step, IsStep: true})
 	c.add(step)
 	c.stepped += step
+	if c.lead != 0 {
+		c.lead += step
+	}
 }
 
 // add puts a jump on probation, as far as it doesn't cancel earlier ones.
@@ -206,7 +229,7 @@ func (c *Clock) add(size time.Duration) {
 
 func (c *Clock) keep(size, maxWait time.Duration) {
 	if size.Abs() >= minJump {
-		c.jumps = append(c.jumps, jump{Size: size, Wait: min(size.Abs(), maxWait)})
+		c.jumps = append(c.jumps, jump{At: c.read.Round(0), Size: size, Wait: min(size.Abs(), maxWait)})
 	}
 }
 
