@@ -9,6 +9,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/certdate"
 )
 
 // WithRemedy appends advice to a known error of a node or of its HTTP API. dir is the directory
@@ -25,6 +26,9 @@ func WithAPIRemedy(err error) error {
 	if _, misnamed := errors.AsType[x509.HostnameError](err); misnamed {
 		return fmt.Errorf("%w; use a name that the certificate has, or give its SHA-256 digest with --fingerprint, "+
 			"which doctor shows on the node", err)
+	}
+	if certdate.IsAtFault(err) {
+		return fmt.Errorf("%w; %s", err, certdate.Advice)
 	}
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
 		return fmt.Errorf("%w; give a copy of the node's api/configuration/ssl/server.crt with --ca, "+

@@ -25,8 +25,8 @@ import (
 const (
 	years = 10
 	// backdated is how long before its creation a certificate becomes valid, to allow
-	// for agents with slow clocks.
-	backdated = 24 * time.Hour
+	// for agents with slow clocks, and for a clock that is ahead at the creation.
+	backdated = 2 * 365 * 24 * time.Hour
 	// fileMode is the mode of the certificate and its key.
 	fileMode fs.FileMode = 0o640
 )

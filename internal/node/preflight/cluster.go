@@ -41,7 +41,7 @@ func (c *check) identity() {
 	case self.Name != c.cfg.Cluster.NodeName:
 		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the master will refuse this node, because it has joined as %s; set <node_name> to that, or %s", self.Name, identity.ComeBack))
 	case !self.Role.Votes() && time.Now().After(self.Expires):
-		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the node's certificate expired on %s; to bring the node back, %s", self.Expires.UTC().Format(time.DateOnly), identity.ComeBack))
+		c.add(config.SeverityWarning, "", identity.Path, fmt.Sprintf("the node's certificate expired on %s, unless this machine's clock is wrong; to bring the node back, %s", self.Expires.UTC().Format(time.DateOnly), identity.ComeBack))
 	}
 }
 

@@ -4,10 +4,13 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"sync"
 	"time"
+
+	"testudo/internal/platform/certdate"
 )
 
 var errStalled = errors.New("the store hasn't answered")
@@ -39,6 +42,9 @@ func (w *watchdog) end() {
 func (w *watchdog) explain(err error) error {
 	if errors.Is(context.Cause(w.ctx), errStalled) {
 		return failure(Unreachable, "%w for %s", errStalled, w.limit)
+	}
+	if certdate.IsAtFault(err) {
+		return &Error{Cause: Untrusted, err: fmt.Errorf("the store's certificate isn't valid now: %w", err), remedy: certdate.Remedy}
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return failure(Untrusted, "the store's certificate isn't trusted: %w", err)

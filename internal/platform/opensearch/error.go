@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"syscall"
+
+	"testudo/internal/platform/certdate"
 )
 
 // Error is the server's refusal of a request, or of one item of a bulk request.
@@ -78,6 +80,9 @@ func StatusOf(err error) int {
 func Remedy(err error) string {
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return "Make the file readable for the node's account, or name a copy of it in the settings of the indexer."
+	}
+	if certdate.IsAtFault(err) {
+		return certdate.Remedy
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return "Name the indexer's certificate authority in indexer.ca_files, and use a host name that its certificate lists."

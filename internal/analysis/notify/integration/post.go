@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/platform/certdate"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/retry"
 )
@@ -98,6 +99,8 @@ func (w *webhook) exchange(ctx context.Context, target *url.URL, header http.Hea
 		text := w.quote(err.Error())
 		if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
 			text += "; name the certificate of its authority in <ca_file>"
+		} else if certdate.IsAtFault(err) {
+			text += "; " + certdate.Advice
 		} else if errors.Is(err, context.DeadlineExceeded) {
 			text = "the webhook didn't answer within <timeout>"
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/wneessen/go-mail/smtp"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/certdate"
 	"testudo/internal/platform/credential"
 )
 
@@ -91,7 +92,9 @@ func (t *transaction) startTLS(client *smtp.Client) error {
 
 func (t *transaction) tlsFailed(err error) error {
 	t.remedy = "; check that the port in <smtp_server> suits mail.tls in etc/testudo.yaml"
-	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+	if certdate.IsAtFault(err) {
+		t.remedy = "; " + certdate.Advice
+	} else if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		t.remedy = "; use the certificate's name in <smtp_server>, and name its CA in mail.ca_file in etc/testudo.yaml"
 	}
 	return fmt.Errorf("TLS handshake: %w", err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/certdate"
 	"testudo/internal/platform/rawsock"
 )
 
@@ -134,7 +135,9 @@ func (s *stream) dial(ctx context.Context) (*link, error) {
 		err = client.HandshakeContext(ctx)
 		if err != nil {
 			remedy := "check that the server has TLS on this <port>, usually 6514; for a plain port, set <protocol> to tcp"
-			if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+			if certdate.IsAtFault(err) {
+				remedy = certdate.Advice
+			} else if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 				remedy = "use the certificate's name in <server>, and name its CA in <ca_file>"
 			}
 			err = fmt.Errorf("TLS handshake: %w; %s", err, remedy)

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/certdate"
 	"testudo/internal/platform/credential"
 )
 
@@ -110,6 +111,9 @@ func discover(ctx context.Context, settings config.SSO) (*provider, error) {
 func explainDiscovery(err error) error {
 	if mismatch, ok := errors.AsType[*oidc.IssuerMismatchError](err); ok {
 		return fmt.Errorf("the provider calls itself %.200q; sso.issuer must be exactly the same", mismatch.Discovered)
+	}
+	if certdate.IsAtFault(err) {
+		return fmt.Errorf("%w; %s", err, certdate.Advice)
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return fmt.Errorf("%w; name the provider's CA certificate in sso.ca_file", err)
