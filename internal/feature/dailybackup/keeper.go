@@ -170,14 +170,15 @@ func (k *Keeper) repeat(ctx context.Context, health *status.Board, interval time
 }
 
 func (k *Keeper) backUpIfDue(ctx context.Context, settings config.DailyBackup) error {
-	if _, last := k.state(); !last.isDue(settings, time.Now()) {
+	_, last := k.state()
+	if !last.isDue(settings, time.Now()) {
 		return k.target.probeIfUnproven(ctx, settings.Store, k.lastIn(settings))
 	}
 	limited, cancel := context.WithTimeout(ctx, TimeLimit)
 	defer cancel()
 	saved, err := k.attempt(limited, settings)
 	if err == nil {
-		k.remember(record{Store: storeOf(settings), Last: saved})
+		k.remember(last.followedBy(saved, settings))
 		return nil
 	}
 	if ctx.Err() != nil {

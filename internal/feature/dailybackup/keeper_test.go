@@ -182,3 +182,11 @@ func TestRecord_DistrustsTheFuture(t *testing.T) {
 		t.Error("a clock that was wrong stops the backups")
 	}
 }
+
+func TestRecord_SupersedesAPostdatedBackupWhenItsDateComes(t *testing.T) {
+	settings, now := config.DailyBackup{Time: "03:30"}, time.Date(2030, 1, 1, 12, 0, 0, 0, time.Local)
+	r := record{}.followedBy(Saved{Made: now}, settings).followedBy(Saved{Made: now.Add(-time.Hour)}, settings)
+	if r.isDue(settings, now.Add(-time.Minute)) || !r.isDue(settings, now) || r.followedBy(Saved{Made: now}, settings).isDue(settings, now) {
+		t.Errorf("got %+v", r)
+	}
+}

@@ -1,6 +1,7 @@
 package dailybackup
 
 import (
+	"slices"
 	"time"
 
 	"testudo/internal/installation/config"
@@ -27,6 +28,24 @@ type record struct {
 	Store    string    `json:"store,omitempty"` // to which Last and Restored apply
 	Last     Saved     `json:"last,omitzero"`
 	Restored time.Time `json:"restored,omitzero"`
+
+	// Earlier holds the dates of the backups before Last. If the clock was ahead, such a date comes
+	// later. That old backup then looks like the newest, so another one is due.
+	Earlier []time.Time `json:"earlier,omitempty"`
+}
+
+// maxEarlier bounds record.Earlier, which keeps the latest dates.
+const maxEarlier = 32
+
+// followedBy returns the record after a further backup.
+func (r record) followedBy(saved Saved, settings config.DailyBackup) record {
+	next := record{Store: storeOf(settings), Last: saved}
+	if r.Store == next.Store {
+		dates := append(slices.Clone(r.Earlier), r.Last.Made)
+		slices.SortFunc(dates, time.Time.Compare)
+		next.Earlier = dates[max(len(dates)-maxEarlier, 0):]
+	}
+	return next
 }
 
 var recordFile = statefile.File[record]{Name: layout.DailyBackup, Mode: 0o640, Version: 1}
@@ -56,7 +75,8 @@ func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
 	}
 	lastDue := settings.LastDue(now)
 	isCurrent := func(t time.Time) bool { return !t.Before(lastDue) && t.Before(now.Add(time.Hour)) }
-	return !isCurrent(r.Last.Made) && !isCurrent(r.Restored)
+	hasCome := func(t time.Time) bool { return t.After(r.Last.Made) && !t.After(now) }
+	return !isCurrent(r.Last.Made) && !isCurrent(r.Restored) || slices.ContainsFunc(r.Earlier, hasCome)
 }
 
 // NoteRestore makes the stopped node in dir wait for the time of the next backup. Otherwise an old

@@ -62,7 +62,8 @@ func (f *Folder) List(ctx context.Context) (all []Stored, _ error) {
 }
 
 // Newest returns the latest backup, and prefers those that have a master's state. It fails if they
-// come from several clusters: after the loss of all disks, the latest is that of an empty one.
+// come from several clusters: after the loss of all disks, the latest is that of an empty one. It
+// also fails if some are dated in the future.
 func (f *Folder) Newest(ctx context.Context) (Stored, error) {
 	all, err := f.List(ctx)
 	if err != nil {
@@ -80,7 +81,20 @@ func (f *Folder) Newest(ctx context.Context) (Stored, error) {
 			"The newest of each: %s",
 			f.at, len(latest), strings.Join(sorted.Strings(maps.Values(latest)), ", "))
 	}
-	return all[len(all)-1], nil
+	newest := all[len(all)-1]
+	if first := slices.IndexFunc(all, Stored.isPostdated); first > 0 {
+		return Stored{}, fmt.Errorf("%s is dated in the future, so a clock was or is wrong; give the URL of a backup. "+
+			"If this machine's clock is right, the newest is probably %s; delete the future ones",
+			terminal.Printable(newest.URL), terminal.Printable(all[first-1].URL))
+	}
+	return newest, nil
+}
+
+func (b Stored) isPostdated() bool {
+	if b.role == "" { // its name has the time of an unknown zone
+		return time.Until(b.Made) > 26*time.Hour
+	}
+	return time.Until(b.Made) > 5*time.Minute
 }
 
 // origin tells clusters apart, or nodes if their cluster is unknown.
