@@ -7,32 +7,32 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 )
 
-// expiry is the end of the next silence in the ruleset in use. It is zero if no silence expires.
+// expiry says when the silences of the ruleset in use change. It is zero if no silence has an end.
 type expiry struct {
-	at time.Time
+	ruleset.Validity
 	// source is that ruleset's. The files on disk won't do, because they may be broken by then.
 	source *ruleset.Source
 }
 
 func expiryOf(source *ruleset.Source, rules *ruleset.Ruleset) expiry {
-	if rules.Expires.IsZero() {
+	if rules.Validity == (ruleset.Validity{}) {
 		return expiry{}
 	}
-	return expiry{rules.Expires, source}
+	return expiry{rules.Validity, source}
 }
 
 // due returns a channel that fires at the expiry, or nil.
 func (e expiry) due() <-chan time.Time {
-	if e.source == nil {
+	if e.Expires.IsZero() {
 		return nil
 	}
-	return time.After(time.Until(e.at))
+	return time.After(time.Until(e.Expires))
 }
 
-// dropExpired returns the ruleset in use without the silences that have expired, or nil if none has.
+// dropExpired returns the ruleset in use with the silences that are in force now, or nil if they are the same.
 func (l *loader) dropExpired() *ruleset.Ruleset {
 	source := l.expiry.source
-	if source == nil || time.Now().Before(l.expiry.at) {
+	if source == nil || !l.expiry.HasExpired() {
 		return nil
 	}
 	rules, problems, err := source.Compile()
@@ -45,11 +45,16 @@ func (l *loader) dropExpired() *ruleset.Ruleset {
 		}
 		return nil
 	}
+	wasClockSetBack := time.Now().Before(l.expiry.Lapsed)
 	l.expiry = expiryOf(source, rules)
 	before := l.state.Load()
 	state := stateOf(rules, before.Warnings)
 	state.Fault = before.Fault
 	l.state.Store(state)
-	l.log.Info("A silence has expired, so its events raise alerts again.")
+	if wasClockSetBack {
+		l.log.Info("The clock was set back, so an expired silence is in force again.")
+	} else {
+		l.log.Info("A silence has expired, so its events raise alerts again.")
+	}
 	return rules
 }

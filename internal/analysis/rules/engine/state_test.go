@@ -248,3 +248,14 @@ func TestCheckDiff_OtherConditionFails(t *testing.T) {
 		t.Errorf("got %+v", v)
 	}
 }
+
+func TestIgnore_EndsWhenTheClockIsSetBack(t *testing.T) {
+	const rules = `<rule id="10" level="0"><match>x</match><description>parent</description></rule>
+<rule id="11" level="5" ignore="60"><if_sid>10</if_sid><description>child</description></rule>`
+	w := newEngine(t, t.TempDir(), rules).Worker()
+	for i, second := range []int{365 * 86400, 0, 1} {
+		if isIgnored := send(t, w, 1, second, "x").IsParent; isIgnored != (i == 2) {
+			t.Errorf("event %d is ignored: %t", i, isIgnored)
+		}
+	}
+}

@@ -69,6 +69,9 @@ func (w *Worker) keep(r *rule.Rule, isCounted bool) {
 	w.rememberOwn(last)
 }
 
+// minClockStep is how many seconds a period must begin in the future to show that the clock was set back.
+const minClockStep = 60
+
 // ignored reports whether the rule's "ignore" attribute still suppresses it after it
 // last fired. If it doesn't, the rule is about to fire, so a new ignore period begins.
 func (w *Worker) ignored(r *rule.Rule) bool {
@@ -89,7 +92,8 @@ func (w *Worker) ignored(r *rule.Rule) bool {
 			since = 0
 		}
 	}
-	if since != 0 && now-since < r.Ignore {
+	wasClockSetBack := began == &t.ignoring && late > w.engine.memories.backlog.Load()+minClockStep
+	if since != 0 && now-since < r.Ignore && !wasClockSetBack {
 		return true
 	}
 	if since != 0 && w.engine.options.TestSession {

@@ -70,7 +70,7 @@ type Ruleset struct {
 
 	Size int // estimated memory in bytes
 
-	Expires time.Time // when the first of its silences expires; zero if none does
+	Validity
 }
 
 // Load reads and compiles the ruleset of the installation in directory home. It can
@@ -93,11 +93,11 @@ func (s *Source) Compile() (*Ruleset, []*Problem, error) {
 	compiling.Lock()
 	defer compiling.Unlock()
 	s, displaced := s.WithoutDisplaced()
-	s, expires, unreadable := s.withoutExpired(time.Now())
+	s, valid, unreadable := s.withoutExpired(time.Now())
 	l := loading{source: s, problems: slices.Concat(displaced, unreadable)}
 	r, err := l.load()
 	if err == nil {
-		r.Expires = expires
+		r.Validity = valid
 	}
 	return r, l.problems, err
 }

@@ -122,12 +122,22 @@ func (t Terms) ExpiresBefore(limit time.Time) bool {
 	return !t.Expires.IsZero() && (limit.IsZero() || t.Expires.Before(limit))
 }
 
-// HasExpired reports whether a silence of the ruleset is over, so that it must be compiled again.
-func (r *Ruleset) HasExpired() bool { return Terms{Expires: r.Expires}.HasExpiredAt(time.Now()) }
+// Validity is the period in which a ruleset has the right silences. A zero time is no limit.
+type Validity struct {
+	Lapsed  time.Time // the latest expiry among the silences that it leaves out
+	Expires time.Time // when the first of its silences expires
+}
 
-// withoutExpired returns the source without its expired silences, and the next expiry. It also leaves
-// out a silence with malformed terms, which could otherwise hide alerts for ever.
-func (s *Source) withoutExpired(now time.Time) (_ *Source, next time.Time, warnings []*Problem) {
+// HasExpired reports whether the ruleset must be compiled again: a silence is over, or is in force
+// again because the clock was set back.
+func (v Validity) HasExpired() bool {
+	now := time.Now()
+	return Terms{Expires: v.Expires}.HasExpiredAt(now) || now.Before(v.Lapsed)
+}
+
+// withoutExpired returns the source without its expired silences. It also leaves out a silence with
+// malformed terms, which could otherwise hide alerts for ever.
+func (s *Source) withoutExpired(now time.Time) (_ *Source, valid Validity, warnings []*Problem) {
 	isOver := func(f File) bool {
 		if !IsSilence(f.Name) {
 			return false
@@ -144,14 +154,17 @@ func (s *Source) withoutExpired(now time.Time) (_ *Source, next time.Time, warni
 			})
 			return true
 		case t.HasExpiredAt(now):
+			if t.Expires.After(valid.Lapsed) {
+				valid.Lapsed = t.Expires
+			}
 			return true
-		case t.ExpiresBefore(next):
-			next = t.Expires
+		case t.ExpiresBefore(valid.Expires):
+			valid.Expires = t.Expires
 		}
 		return false
 	}
 	used := *s
 	used.Rules = slices.DeleteFunc(slices.Clone(s.Rules), isOver)
 	used.Sigma = slices.DeleteFunc(slices.Clone(s.Sigma), isOver)
-	return &used, next, warnings
+	return &used, valid, warnings
 }
