@@ -10,7 +10,8 @@ import (
 // newAccepted returns this node's copy of the accepted vulnerabilities.
 func newAccepted(b *base, roles *roleSwitch) *accepted.File {
 	return &accepted.File{
-		Home: b.home,
+		Home:  b.home,
+		Clock: b.clock,
 		NameOf: func(id agent.ID) (string, bool) {
 			key, exists := b.keys.Text().Key(id)
 			return key.Name, exists

@@ -48,6 +48,7 @@ func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliverie
 	o.Pacer = &b.backgroundPacer
 	o.Index = b.alertIndex
 	o.Deliveries = deliveries
+	o.Clock = b.clock
 	o.Mail = func(ctx context.Context, to, subject, body string) error {
 		return mail.Send(ctx, &cfg.Reports.Mail, cfg.Home, to, subject, body)
 	}

@@ -20,6 +20,7 @@ func (s *roleRunner) masterInbox(_ context.Context, r *role) (rolePart, error) {
 		Visible:  f.alerts.VisibleTo,
 		IsFormer: s.holders.IsFormer,
 		Log:      s.taskLog("Inbox"),
+		HasDay:   func(node string, day int) bool { return r.master.coverage.HasDay(node, day) },
 		RetentionDays: func() int {
 			if s.current().Testudo.Retention.MaxSize.IsSet() { // it can delete any past day
 				return 1

@@ -43,6 +43,7 @@ func (s *roleRunner) masterEnrolment(_ context.Context, r *role) (p rolePart, _ 
 		Release:       s.releases.presented,
 		InCluster:     !s.cfg.Cluster.Disabled,
 		Confirmations: s.confirmations,
+		Clock:         s.clock,
 		Changed:       s.audit.enrolled,
 		Log:           s.log,
 		Metrics:       s.metrics,

@@ -25,7 +25,7 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 		return s
 	}
 	m := monitor.New(monitor.Config{
-		Store: db.store, Events: events, Log: b.log,
+		Store: db.store, Events: events, Log: b.log, Clock: b.clock,
 		Report:      b.cfg.Monitor.Report,
 		Term:        roles.term,
 		Timeout:     b.cfg.Agents.DisconnectionTime,

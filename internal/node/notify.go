@@ -123,6 +123,7 @@ func (s *notifications) use(cfg *config.Config) error {
 	isFallback := cfg == b.cfg && b.options.StartFailure != nil // the last good settings may lack newer destinations
 	options := forward.Options{
 		Home: b.home, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health, Notifier: b.notifier,
+		Clock:       b.clock,
 		HasUnusable: len(unusable) > 0 || isFallback,
 	}
 	if err := s.pool.Use(options, all); err != nil {

@@ -62,6 +62,7 @@ func (s *roleRunner) diagnosisConfig(r *role) health.MasterConfig {
 		},
 		GoneWith:  m.coverage.GoneWith,
 		Ephemeral: m.obstacles,
+		Clock:     s.clock,
 		Remark:    func() string { return strings.TrimSpace(m.coverage.Remark() + " " + m.authority.ExpiryNotice()) },
 	}
 }
@@ -90,6 +91,7 @@ func (s *roleRunner) workerHealth(_ context.Context, r *role) (rolePart, error) 
 		Started:    time.Now(),
 		Components: s.metrics,
 		NodeHealth: r.clusterHealth,
+		Clock:      s.clock,
 	}
 	if s.cfg.CanEnrol() {
 		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }

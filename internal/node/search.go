@@ -52,6 +52,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertsearch.Agents, analysi
 		Agents:   agents,
 		Pacer:    pacer,
 		Bucket:   s.bucket,
+		Clock:    b.clock,
 		IsFormer: b.holders.IsFormer,
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
@@ -75,6 +76,7 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertsearch.Agents, analysi
 
 	alertDays := func() int { return retentiondelay.DaysInForce(b.current(), false) }
 	s.catalogue = alertcoverage.NewCatalogue(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
+	s.catalogue.Clock = b.clock
 	s.catalogue.UseNotifier(b.notifier)
 	if analyses {
 		s.catalogue.Spool = func() (time.Duration, time.Time) {

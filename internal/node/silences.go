@@ -3,11 +3,13 @@ package node
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/wakeup"
@@ -25,11 +27,12 @@ const (
 type silenceSweeper struct {
 	master *masterRole
 	files  *editapi.API
+	clock  *trustedtime.Clock
 	log    *slog.Logger
 }
 
 func (s *roleRunner) masterSilences(_ context.Context, r *role) (rolePart, error) {
-	sweeper := silenceSweeper{master: r.master, files: s.functions.editor(r), log: s.taskLog("Ruleset")}
+	sweeper := silenceSweeper{master: r.master, files: s.functions.editor(r), clock: s.clock, log: s.taskLog("Ruleset")}
 	return rolePart{lateTasks: []task{{"expiry of silences", sweeper.run}}}, nil
 }
 
@@ -42,7 +45,7 @@ func (s silenceSweeper) run(ctx context.Context) error {
 		next, err := s.sweep(ctx)
 		pause := maxSweepPause
 		if !next.IsZero() {
-			pause = min(time.Until(next)-minSweepPause, pause)
+			pause = min(next.Sub(s.clock.Earliest())-minSweepPause, pause)
 		}
 		var due <-chan time.Time
 		if err != nil || !next.IsZero() {
@@ -63,11 +66,13 @@ func (s silenceSweeper) sweep(ctx context.Context) (next time.Time, failure erro
 	if _, isScanned := s.master.files.Accepted(); !isScanned {
 		return next, nil // the history would miss the deletion
 	}
+	redateErr := s.redate(ctx)
 	expired, next, failure := s.files.Expired()
+	failure = errors.Join(failure, redateErr)
 	if len(expired) == 0 {
 		return next, failure
 	}
-	done := s.master.history.Expiring(ctx)
+	done := s.master.history.Expiring(ctx, "a silence has expired")
 	var deleted []string
 	for _, silence := range expired {
 		if ctx.Err() != nil { // this node may no longer be the master
@@ -83,4 +88,26 @@ func (s silenceSweeper) sweep(ctx context.Context) (next time.Time, failure erro
 	}
 	done(ctx, deleted)
 	return next, failure
+}
+
+// redate corrects the silences that a wrong clock has made last too long.
+func (s silenceSweeper) redate(ctx context.Context) (failure error) {
+	postdated := s.files.Postdated()
+	if len(postdated) == 0 {
+		return nil
+	}
+	done := s.master.history.Expiring(ctx, "a silence was made while the clock was ahead")
+	var changed []string
+	for _, silence := range postdated {
+		switch err := s.files.Redate(ctx, &silence); {
+		case err == nil:
+			changed = append(changed, silence.Path)
+			s.log.Info("Moved the expiry of a silence that was made while the clock was ahead.",
+				slog.String("file", silence.Path), slog.Time("expires", silence.Expires))
+		case !errcode.Has(err, errcode.FileChanged):
+			failure = errors.Join(failure, fmt.Errorf("move the expiry of %s: %w", silence.Path, err))
+		}
+	}
+	done(ctx, changed)
+	return failure
 }

@@ -30,6 +30,7 @@ func (s *roleRunner) masterSources(_ context.Context, r *role) (rolePart, error)
 		Agents:   s.functions.agents,
 		IsFormer: s.holders.IsFormer,
 		Submit:   s.submit,
+		Clock:    s.clock,
 		Health:   r.health,
 		Log:      s.taskLog("Sources"),
 	}

@@ -19,9 +19,9 @@ import (
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
-	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -68,7 +68,8 @@ type Config struct {
 	// Removed is called after Remove has succeeded. It may be nil.
 	Removed func(id agent.ID, name string)
 
-	Log *slog.Logger
+	Clock *trustedtime.Clock // may be nil
+	Log   *slog.Logger
 }
 
 // Monitor sends events about disconnected agents, and removes those that stay
@@ -85,9 +86,7 @@ type Monitor struct {
 	store      *ledger.Store              // of the current term; nil unless the node is an elected master
 	informedAt time.Time                  // the end of Config.Grace
 
-	stepped   time.Duration // how far the system clock has recently jumped forward; see noteStep
-	steppedAt time.Time
-	workerAt  time.Time // when the node was last seen to be a worker; zero if never
+	workerAt time.Time // when the node was last seen to be a worker; zero if never
 
 	failing logging.Recurring
 }
@@ -144,7 +143,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 	defer start.Stop()
 	remove := time.NewTicker(removeInterval)
 	defer remove.Stop()
-	for looked := time.Now(); ; {
+	for {
 		var err error
 		idleSince := time.Now()
 		select {
@@ -158,8 +157,6 @@ func (m *Monitor) Run(ctx context.Context) error {
 			err = m.report(ctx, now)
 		case <-remove.C:
 			now := m.wake(idleSince)
-			m.noteStep(now, monotime.Step(looked, now))
-			looked = now
 			err = m.removeOld(ctx, now)
 		}
 		if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) {

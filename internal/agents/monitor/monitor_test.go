@@ -3,6 +3,7 @@ package monitor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -16,6 +17,8 @@ import (
 	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
 )
 
@@ -80,7 +83,7 @@ func start(t *testing.T, c Config) *fixture {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	w := &fixture{t: t}
 	var err error
-	if w.store, err = agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(t.TempDir(), "global.db")}); err != nil {
+	if w.store, err = agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(t.TempDir(), "global.db"), AllowWrites: true}); err != nil {
 		t.Fatal(err)
 	}
 	var tasks sync.WaitGroup
@@ -242,19 +245,30 @@ func TestMonitor_CountsFromTheTakeover(t *testing.T) {
 	})
 }
 
-func TestMonitor_ClockSetForwardRemovesNobody(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := start(t, Config{})
-		w.status(1, agent.Disconnected)
-		m := New(Config{Store: w.store, Events: w, Report: true, Remove: w.m.c.Remove, RemoveAfter: time.Hour})
-		const step = 1000 * time.Hour
-		now := time.Now().Add(step)
-		m.noteStep(now, step)
-		for want, passed := range []time.Duration{59 * time.Minute, 61 * time.Minute} {
-			m.noteStep(now.Add(passed), 0)
-			if err := m.removeOld(t.Context(), now.Add(passed)); err != nil || len(w.removed) != want {
-				t.Errorf("after %v: removed %v, %v", passed, w.removed, err)
-			}
-		}
-	})
+func TestMonitor_RemovesByTheTimeThatHasPassed(t *testing.T) {
+	const off = 1000 * time.Hour
+	for name, test := range map[string]struct {
+		stamp time.Duration
+		clock func() *trustedtime.Clock
+	}{
+		"the clock has jumped ahead": {-off, func() *trustedtime.Clock { return trustedtime.Jumped(off) }},
+		"the clock was behind":       {-off, func() *trustedtime.Clock { return trustedtime.Stepped(-off, time.Minute) }},
+		"the clock was ahead":        {off, func() *trustedtime.Clock { return trustedtime.Stepped(off, time.Minute) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				w := start(t, Config{})
+				w.status(1, agent.Disconnected)
+				_, err := w.store.SQL(t.Context(), fmt.Sprint("UPDATE agent SET disconnection_time = ", time.Now().Add(test.stamp).Unix()), true)
+				check.Must(t, err)
+				m := New(Config{Store: w.store, Events: w, Report: true, Remove: w.m.c.Remove, RemoveAfter: time.Hour, Clock: test.clock()})
+				for want, pause := range []time.Duration{59 * time.Minute, 2 * time.Minute} {
+					time.Sleep(pause)
+					if err := m.removeOld(t.Context(), time.Now()); err != nil || len(w.removed) != want {
+						t.Errorf("step %d: removed %v, %v", want, w.removed, err)
+					}
+				}
+			})
+		})
+	}
 }

@@ -9,19 +9,8 @@ import (
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/registrar"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/sqlitedb"
 )
-
-// noteStep records a forward jump of the system clock. Such a jump makes agents appear
-// to have been disconnected for longer, so removeOld subtracts the recorded jumps. The
-// jumps are forgotten after the duration RemoveAfter, because by then the affected
-// agents are due for removal anyway.
-func (m *Monitor) noteStep(now time.Time, step time.Duration) {
-	if step > time.Second {
-		m.stepped, m.steppedAt = m.stepped+step, now
-	} else if now.Sub(m.steppedAt) > m.c.RemoveAfter {
-		m.stepped = 0
-	}
-}
 
 // maxRemovals limits the agents that one call of removeOld removes.
 const maxRemovals = 1000
@@ -36,7 +25,7 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}
-	old, err := m.c.Store.DisconnectedBefore(ctx, now.Add(-m.c.RemoveAfter-m.stepped).Unix(), maxRemovals)
+	old, err := m.disconnectedFor(ctx, m.c.RemoveAfter)
 	if err != nil {
 		return err
 	}
@@ -61,6 +50,23 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 		}
 	}
 	return nil
+}
+
+// disconnectedFor returns agents that have surely been disconnected for a time, whatever the clock
+// showed when they left.
+func (m *Monitor) disconnectedFor(ctx context.Context, d time.Duration) ([]agent.ID, error) {
+	ids, err := m.c.Store.DisconnectedBefore(ctx, m.c.Clock.Cutoff(d).Unix(), maxRemovals)
+	if err != nil {
+		return nil, err
+	}
+	const postdated = "SELECT id, disconnection_time FROM agent WHERE connection_status = 'disconnected' AND disconnection_time > ?1"
+	err = m.c.Store.Query(ctx, postdated, []any{time.Now().Unix()}, func(row *sqlitedb.Stmt) error {
+		if len(ids) < maxRemovals && m.c.Clock.Age(time.Unix(row.ColumnInt64(1), 0)) > d {
+			ids = append(ids, agent.ID(row.ColumnInt64(0)))
+		}
+		return nil
+	})
+	return ids, err
 }
 
 // removeTimeout bounds one removal, which rewrites client.keys.

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -32,7 +33,8 @@ type Options struct {
 	Home       string
 	Settings   config.DailyOptions
 	Retention  config.RetentionSettings
-	Deliveries Deliveries // may be nil
+	Deliveries Deliveries         // may be nil
+	Clock      *trustedtime.Clock // may be nil
 	// Unused lists the output files that the analysis is configured not to write, such as
 	// "archives.json". For all others, the day file that the name is hard-linked to is
 	// treated as still being written.
@@ -234,6 +236,17 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 		failing.Recovered(w.Log, j.recovery)
 		w.Health.Clear(j.condition)
 	}
+}
+
+// trustedDate returns the date from which a retention of some days counts back. It is earlier than
+// today while the files may be younger than their names say. clock may be nil.
+func trustedDate(clock *trustedtime.Clock, today time.Time, days int) time.Time {
+	if clock == nil {
+		return today
+	}
+	keep := time.Duration(days) * oneDay
+	trusted := clock.Cutoff(keep).Add(keep).Local()
+	return today.Add(-max(dateOf(time.Now()).Sub(dateOf(trusted)), 0))
 }
 
 // dateOf returns the date of t in its time zone, as midnight UTC. This package represents

@@ -27,7 +27,7 @@ func (w *worker) finishDays(ctx context.Context, today time.Time) error {
 
 	st, _ := w.takeStock(today) // finishAndFit returns the error
 	w.reportWaiting(st, today)
-	ageing := st.ageing(w.Retention, today, !w.Settings.Sign)
+	ageing := st.ageing(w.Retention, today, !w.Settings.Sign, w.Clock)
 	_, err := w.retain(ctx, ageing, today, false)
 	failed.add(err)
 	w.publishNotices() // the compression may take hours

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/retentiondelay"
+	"testudo/internal/installation/trustedtime"
 )
 
 // Order asks a node to delete old files now. Without Consent, the node only says which.
@@ -105,7 +106,7 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 		plan.Waiting = slices.DeleteFunc(retention.Limits(), isInForce)
 	}
 	byDate := !isOwn || !w.Settings.Sign
-	unkept := w.unkept(st, retention, today, byDate)
+	unkept := w.unkept(st, retention, today, byDate, nil) // the operator sees the dates
 	if o.Consent != nil {
 		err = w.carryOut(ctx, &plan, unkept, o.Consent)
 		return plan, err
@@ -158,7 +159,8 @@ func (k *Keeper) MakeRoom() (deleted Plan, err error) {
 	st, listErr := w.takeStock(today)
 	waits, waitsErr := retentiondelay.Load(w.Home)
 	stays := map[series]bool{}
-	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign) {
+	clock, _ := trustedtime.Load(w.Home) // the node reports the error
+	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign, clock) {
 		mayShrink := s.limit.Setting == config.MaxSizeSetting && s.Ext == "json" && s.hasPlain() // the running node compresses it
 		mayWait := waitsErr != nil || waits.Has(s.limit)
 		if stays[s.series] || mayShrink || mayWait || w.undelivered(s.day) != nil || !isNeeded(s.series) {

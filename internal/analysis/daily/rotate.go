@@ -44,7 +44,8 @@ func (w *worker) rotateLogs(ctx context.Context, today time.Time) error {
 		failed.add(w.rotate(ctx, s, today))
 		days, err := w.list(s)
 		failed.add(err)
-		days, err = w.expire(ctx, days, today.AddDate(0, 0, -w.Settings.KeepLogDays))
+		keep := w.Settings.KeepLogDays
+		days, err = w.expire(ctx, days, trustedDate(w.Clock, today, keep).AddDate(0, 0, -keep))
 		failed.add(err)
 		for _, d := range days {
 			if w.Settings.Compress && ctx.Err() == nil {
@@ -69,7 +70,7 @@ func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 	}
 	date := today
 	switch {
-	case first.Before(today):
+	case first.Before(today), first.Sub(today) > oneDay: // the latter if the clock was ahead
 		w.Log.Info("Running daily rotation of log files.", "path", s.Current)
 		if date = dateOf(info.ModTime()); !date.Before(today) {
 			date = today.AddDate(0, 0, -1)

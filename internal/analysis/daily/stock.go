@@ -1,6 +1,7 @@
 package daily
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"syscall"
@@ -10,6 +11,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/trustedtime"
 )
 
 // This file lists a home's dated files, and decides which of them a retention doesn't keep.
@@ -19,7 +21,9 @@ type listing struct {
 	series
 	all    []*day
 	past   []*day // the days that are over
-	isLate bool   // the analysis may still write to a past day
+	ahead  []*day // the days after tomorrow, which a wrong clock has made or makes look so
+	order  dayfile.Order
+	isLate bool // the analysis may still write to a past day
 
 	// With Options.OwnsFiles; each may be nil.
 	open *part // the file that is being written
@@ -45,7 +49,7 @@ func (w *worker) takeStock(today time.Time) (stock, error) {
 }
 
 func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
-	l := &listing{series: s, all: days}
+	l := &listing{series: s, all: days, order: dayfile.Series(s).Order(w.path(s.Dir))}
 	end := today
 	if open, ok := w.openDay(s, days); ok && open.Before(today) {
 		end = open
@@ -56,12 +60,15 @@ func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
 			l.past = append(l.past, d)
 		} else if d.date.Equal(end) && w.OwnsFiles {
 			w.findOpen(l, d)
+		} else if d.date.Sub(today) > oneDay {
+			l.ahead = append(l.ahead, d)
 		}
 	}
 	// If yesterday has no log file, add an empty day, so that it still gets a checksum
 	// file, as in Wazuh.
 	yesterday := today.AddDate(0, 0, -1)
-	if !l.isLate && len(l.past) > 0 && l.past[len(l.past)-1].date.Before(yesterday) {
+	isDateTrusted := w.Clock.Unproven() < oneDay
+	if isDateTrusted && !l.isLate && len(l.past) > 0 && l.past[len(l.past)-1].date.Before(yesterday) {
 		l.past = append(l.past, &day{series: s, date: yesterday})
 	}
 	return l
@@ -156,17 +163,18 @@ type surplus struct {
 }
 
 // ageing returns the days that have expired, or will within the time of a warning. If byDate
-// isn't set, it counts the days that have files.
-func (st stock) ageing(r config.RetentionSettings, today time.Time, byDate bool) (found []surplus) {
+// isn't set, it counts the days that have files. clock may be nil.
+func (st stock) ageing(r config.RetentionSettings, today time.Time, byDate bool, clock *trustedtime.Clock) (found []surplus) {
 	for _, l := range st {
 		keep, limit := keepDays(r, l.series)
+		trusted := trustedDate(clock, today, keep)
 		warning := min(maxNoticeDays, (keep+1)/2) // a short retention must leave time for ordinary deliveries
 		for i, d := range l.past {
 			// With checksums, every day on which the node ran has a file. Counting these days
-			// means that a clock that jumps far ahead deletes only one day, not all of them.
-			age := len(l.past) - i
-			if byDate {
-				age = int(today.Sub(d.date) / oneDay)
+			// means that a clock that stays far ahead deletes one day a day, not all at once.
+			age := int(trusted.Sub(d.date) / oneDay)
+			if !byDate {
+				age = min(age, len(l.past)-i)
 			}
 			if left := keep + 1 - age; keep > 0 && left <= warning {
 				found = append(found, surplus{d, limit, left})
@@ -207,10 +215,13 @@ func (w *worker) oversize(st stock, limit config.SizeLimit, gone []surplus) (fou
 }
 
 // deletable returns one day value for each finished file, in the order of deletion, and the size
-// of all files. Within one date, alerts.json comes last, because searches read it.
+// of all files. Within one date, alerts.json comes last, because searches read it. Days of the future
+// don't count, or they would displace the newest alerts.
 func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
+	orders := map[series]dayfile.Order{}
 	for _, l := range slices.Backward(st) {
-		used += bytesOf(l.all...)
+		orders[l.series] = l.order
+		used += bytesOf(l.all...) - bytesOf(l.ahead...)
 		for _, d := range append(slices.Clip(l.past), l.cut) {
 			switch {
 			case d == nil:
@@ -225,8 +236,18 @@ func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
 			}
 		}
 	}
-	slices.SortStableFunc(files, func(a, b *day) int { return a.date.Compare(b.date) })
+	slices.SortStableFunc(files, func(a, b *day) int {
+		return cmp.Or(a.turn(orders[a.series]).Compare(b.turn(orders[b.series])), a.date.Compare(b.date))
+	})
 	return files, used
+}
+
+// turn returns d's date, or a time just before the date to which the clock went back after d was written.
+func (d *day) turn(order dayfile.Order) time.Time {
+	if place, _ := order.Place(d.lastID()); place != d.lastID() {
+		return place.Date().Add(-time.Second)
+	}
+	return d.date
 }
 
 // exceeds reports whether the files that can't be deleted are more than a limit allows.
@@ -241,7 +262,7 @@ func (w *worker) exceeds(st stock, limit config.SizeLimit) bool {
 }
 
 // unkept returns the files that r doesn't keep now. Each series has its oldest file first.
-func (w *worker) unkept(st stock, r config.RetentionSettings, today time.Time, byDate bool) []surplus {
-	expired := slices.DeleteFunc(st.ageing(r, today, byDate), func(s surplus) bool { return s.daysLeft > 0 })
+func (w *worker) unkept(st stock, r config.RetentionSettings, today time.Time, byDate bool, clock *trustedtime.Clock) []surplus {
+	expired := slices.DeleteFunc(st.ageing(r, today, byDate, clock), func(s surplus) bool { return s.daysLeft > 0 })
 	return append(expired, w.oversize(st, r.MaxSize, expired)...)
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/platform/openfile"
 )
 
@@ -21,7 +22,7 @@ type Chain struct {
 	First    string   `json:"first,omitempty"` // first and last day with a checksum, as YYYY-MM-DD
 	Last     string   `json:"last,omitempty"`
 	Days     int      `json:"days"`     // days with a checksum
-	Unsigned int      `json:"unsigned"` // days before the first checksum or after the last, such as today
+	Unsigned int      `json:"unsigned"` // days with files that no checksum covers, such as today
 	Restarts []string `json:"restarts"` // checksum files that begin a new chain although earlier ones exist
 	Problems []string `json:"problems"`
 }
@@ -46,8 +47,17 @@ func Verify(ctx context.Context, home string, since time.Time) ([]Chain, error) 
 
 func verifySeries(ctx context.Context, home string, days []*day, since time.Time) Chain {
 	c := Chain{Name: filepath.Base(days[0].Current), Restarts: []string{}, Problems: []string{}}
-	isSigned := func(d *day) bool { return d.signed }
+	order := dayfile.Series(days[0].series).Order(filepath.Join(home, days[0].Dir))
+	today := dayInUse(days, order)
+	isSigned := func(d *day) bool { return d.signed && !d.date.After(today) }
 	for i, d := range days {
+		// The checksum of a day to which the clock has returned can't cover the files since then.
+		signedParts := slices.IndexFunc(d.parts, func(p part) bool { return slices.Contains(order.Late, d.id(p)) })
+		if d.signed && signedParts >= 0 && !d.date.Before(since) {
+			c.Unsigned++
+			c.verifyCompressed(ctx, home, d.with(d.parts[signedParts:]...))
+			d.parts = d.parts[:signedParts]
+		}
 		switch {
 		case d.date.Before(since) || ctx.Err() != nil:
 		case d.signed:
@@ -56,7 +66,7 @@ func verifySeries(ctx context.Context, home string, days []*day, since time.Time
 			if c.Days == 1 {
 				c.First = c.Last
 			}
-			c.verifyDay(ctx, home, d, slices.DeleteFunc(slices.Clone(days[:i]), func(d *day) bool { return !d.signed }))
+			c.verifyDay(ctx, home, d, chainBefore(d, days[:i], today))
 		case slices.ContainsFunc(days[:i], isSigned) && slices.ContainsFunc(days[i:], isSigned):
 			c.fail("%s has no checksum file", d.name(d.date, 0))
 		default:
@@ -65,6 +75,25 @@ func verifySeries(ctx context.Context, home string, days []*day, since time.Time
 		}
 	}
 	return c
+}
+
+// dayInUse returns the last of the days, unless the clock has gone back from that one.
+func dayInUse(days []*day, order dayfile.Order) time.Time {
+	for _, d := range slices.Backward(days) {
+		isInOrder := len(d.parts) > 0 && !order.IsMoved(d.lastID())
+		if isInOrder || len(order.Moved) == 0 {
+			return d.date
+		}
+	}
+	return days[len(days)-1].date
+}
+
+// chainBefore returns the days to which d can be chained. A day of the future has outlived the day
+// before it, so it is chained only to other such days.
+func chainBefore(d *day, earlier []*day, today time.Time) []*day {
+	return slices.DeleteFunc(slices.Clone(earlier), func(e *day) bool {
+		return !e.signed || d.date.After(today) && !e.date.After(today)
+	})
 }
 
 // verifyCompressed checks the compressed files of a day without a checksum file against the

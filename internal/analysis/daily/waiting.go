@@ -52,7 +52,7 @@ func (w *worker) reportWaiting(st stock, today time.Time) {
 func (w *worker) describeUnkept(st stock, limit config.Limit, today time.Time) string {
 	var dates []string
 	var size int64
-	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign) {
+	for _, s := range w.unkept(st, w.Retention, today, !w.Settings.Sign, w.Clock) {
 		if s.limit == limit && len(s.parts) > 0 {
 			dates = append(dates, s.date.Format(time.DateOnly))
 			size += bytesOf(s.day)

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/filewatch"
 )
 
@@ -112,16 +113,17 @@ func (d *lastDigest) of(files []file) string {
 }
 
 // horizon returns the first day that a retention keeps, or 0 if it keeps all.
-func horizon(keepDays int) int {
+func (c *Catalogue) horizon(keepDays int) int {
 	if keepDays <= 0 {
 		return 0
 	}
-	return dayfile.DayOf(time.Now().AddDate(0, 0, -keepDays))
+	return dayfile.DayOf(c.Clock.Cutoff(time.Duration(keepDays) * 24 * time.Hour).Local())
 }
 
 // Catalogue describes the files of alerts of this node. It is safe for concurrent use.
 type Catalogue struct {
-	Spool SpoolProbe // set it before the first use; nil if the analysis is external
+	Spool SpoolProbe         // set it before the first use; nil if the analysis is external
+	Clock *trustedtime.Clock // likewise; may be nil
 
 	node       string
 	dir        alertindex.Dir
@@ -194,7 +196,7 @@ func (c *Catalogue) answer(ctx context.Context, q question) (r report, err error
 	r.Started = c.started.UnixMilli()
 	r.Now = time.Now().UnixMilli()
 	r.KeepDays = c.keepDays()
-	r.Horizon = horizon(r.KeepDays)
+	r.Horizon = c.horizon(r.KeepDays)
 	r.Pruned = c.dir.Pruned().File.Day // after the listing, because it is written before a file goes
 	r.Restore = c.restore
 	r.Spool = c.Spool.state()

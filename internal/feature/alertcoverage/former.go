@@ -84,7 +84,7 @@ func (m *Master) dropUploaded() {
 	case others == nil || others.Uploaded == span{}:
 	case m.cfg.Bucket.Reader() != nil:
 		m.records[otherNodes] = others.without(isUploaded)
-	case !slices.ContainsFunc(others.Losses, isUploaded) && !isExpired(others.Uploaded.Until, m.cfg.Catalogue.keepDays()):
+	case !slices.ContainsFunc(others.Losses, isUploaded) && !isExpired(others.Uploaded.Until, m.cfg.Catalogue.horizon(m.cfg.Catalogue.keepDays())):
 		m.changeOthers(func(r *record) {
 			r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left, IsUploaded: true})
 		})

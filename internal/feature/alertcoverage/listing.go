@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/dayfile"
@@ -27,7 +28,7 @@ func (c *Catalogue) relist() error {
 	for _, id := range listing.Files {
 		present[id] = c.files[id]
 	}
-	c.ids = listing.Files
+	c.ids = slices.SortedFunc(slices.Values(listing.Files), c.dir.Order().Compare)
 	c.files = present
 	c.listed = time.Now()
 	if c.watch != nil {

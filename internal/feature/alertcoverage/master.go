@@ -270,7 +270,7 @@ func (m *Master) followRoster() {
 		if r.HasLeft {
 			keepDays = m.cfg.Catalogue.keepDays()
 		}
-		m.records[node] = r.retained(keepDays, func(l loss) bool { return m.mayExpire(node, l) })
+		m.records[node] = r.retained(m.cfg.Catalogue.horizon(keepDays), func(l loss) bool { return m.mayExpire(node, l) })
 	}
 	m.dropUploaded()
 	m.limitFormer(expected)
@@ -357,4 +357,12 @@ func (all records) needingProof(known *record, found *findings) []file {
 	}
 	files = slices.DeleteFunc(files, func(f file) bool { return !found.needsProof(f) })
 	return files[:min(len(files), 2*maxFiles)]
+}
+
+// HasDay reports whether a node has reported alerts in the files of a day, as in dayfile.ID.
+func (m *Master) HasDay(node string, day int) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	r := m.records[node]
+	return r != nil && slices.ContainsFunc(r.Files, func(f file) bool { return f.Day == day })
 }

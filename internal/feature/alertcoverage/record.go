@@ -244,14 +244,14 @@ func (r *record) without(isOver func(loss) bool) *record {
 	return next
 }
 
-// retained returns the record without the losses that a retention would have deleted by now.
-func (r *record) retained(keepDays int, mayExpire func(loss) bool) *record {
-	return r.without(func(l loss) bool { return isExpired(l.Until, keepDays) && mayExpire(l) })
+// retained returns the record without the losses before the first day that a retention keeps.
+func (r *record) retained(horizon int, mayExpire func(loss) bool) *record {
+	return r.without(func(l loss) bool { return isExpired(l.Until, horizon) && mayExpire(l) })
 }
 
-// isExpired reports whether a retention would have deleted the alerts of a time by now.
-func isExpired(ms int64, keepDays int) bool {
-	return dayfile.DayOf(time.UnixMilli(ms)) < horizon(keepDays)
+// isExpired reports whether a time precedes the first day that a retention keeps.
+func isExpired(ms int64, horizon int) bool {
+	return dayfile.DayOf(time.UnixMilli(ms)) < horizon
 }
 
 // tidy sorts the losses, and joins the oldest ones if there are too many.

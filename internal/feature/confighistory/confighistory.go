@@ -205,11 +205,11 @@ func (h *History) Writing(user string) (done func(ctx context.Context, paths []s
 	return func(ctx context.Context, paths []string) int { return h.finishWrite(ctx, w, paths) }
 }
 
-// Expiring is like Writing, for the deletion of expired silences. It first records the present files,
+// Expiring is like Writing, for the master's own changes to silences. It first records the present files,
 // so that even a silence that came with a restore gets its entry.
-func (h *History) Expiring(ctx context.Context) (done func(ctx context.Context, paths []string)) {
+func (h *History) Expiring(ctx context.Context, note string) (done func(ctx context.Context, paths []string)) {
 	_ = h.locked(ctx, func() error { return h.record(ctx) }) // Run retries, and reports a failure
-	w := h.authors.begin(write{by: Author{Kind: ByExpiry}, note: "a silence has expired"})
+	w := h.authors.begin(write{by: Author{Kind: ByExpiry}, note: note})
 	return func(ctx context.Context, paths []string) { h.finishWrite(ctx, w, paths) }
 }
 

@@ -167,7 +167,7 @@ func (t *tracker) end(now time.Time, v view, key string, exists bool, submit fun
 		if now.Sub(r.Ended).Abs() > flapMemory {
 			t.forget(key)
 		}
-	case isOrphan && !r.isRemoved && now.Sub(r.Since) > orphanTime:
+	case isOrphan && !r.isRemoved && now.Sub(r.Since).Abs() > orphanTime:
 		t.forget(key)
 	case exists, !isVisible && !r.isRemoved: // the problem still exists, or its state is unknown
 		r.awaySince = time.Time{}

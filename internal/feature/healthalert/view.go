@@ -71,7 +71,7 @@ func (v view) wouldShow(r *record, now time.Time) bool {
 	}
 	return slices.ContainsFunc(r.Nodes, func(node string) bool {
 		uptime := v.Uptimes[node]
-		mayHaveForgotten := uptime > 0 && uptime < min(noticeTime, now.Sub(r.Since))
+		mayHaveForgotten := uptime > 0 && uptime < min(noticeTime, now.Sub(r.Since).Abs())
 		tellsAll := !mayHaveForgotten && !slices.Contains(v.Abridged, node)
 		return v.Nodes[node].IsPresent() && (isLoss(r.Name) || tellsAll)
 	})

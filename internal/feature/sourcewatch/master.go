@@ -21,6 +21,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -65,6 +66,7 @@ type Master struct {
 	Agents   Agents
 	IsFormer func(agent.ID, agent.NameHash) bool // the id has passed to an agent with another name
 	Submit   func(ctx context.Context, message []byte) error
+	Clock    *trustedtime.Clock // may be nil
 	Health   *status.Board
 	Log      *slog.Logger
 
@@ -141,7 +143,7 @@ func (m *Master) Run(ctx context.Context) error {
 	last := time.Now()
 	interval := firstRound
 	for lifecycle.WaitTick(ctx, min(interval, m.Settings.SilenceTime/2)) {
-		in := round{now: time.Now(), snapshot: m.snapshot(ctx)}
+		in := round{now: time.Now(), clock: m.Clock, snapshot: m.snapshot(ctx)}
 		in.step = min(in.now.Sub(last), 2*interval) // this process may have been suspended
 		last = in.now
 		if ctx.Err() == nil {

@@ -123,16 +123,15 @@ func (r *record) judge(row source.Row) {
 	}
 }
 
-// isExpired reports whether a source that no node lists any more can be forgotten.
-func (r *record) isExpired(now time.Time, set config.SourceSettings) bool {
-	keep := min(r.Age, keepSteady) + time.Hour
+// keepTime returns how long the record is kept after the source's last line.
+func (r *record) keepTime(set config.SourceSettings) time.Duration {
 	switch {
 	case r.IsAccepted:
-		keep = keepAccepted
+		return keepAccepted
 	case r.isSteady(set):
-		keep = keepSteady
+		return keepSteady
 	}
-	return now.Sub(r.Last) > keep
+	return min(r.Age, keepSteady) + time.Hour
 }
 
 // differs reports whether r has changed enough to be stored again.

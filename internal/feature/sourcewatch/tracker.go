@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 )
 
 const (
@@ -75,6 +76,7 @@ func (t *tracker) admit(c *snapshot, now time.Time) {
 type round struct {
 	*snapshot
 	now    time.Time
+	clock  *trustedtime.Clock             // may be nil
 	step   time.Duration                  // since the previous round
 	agents map[agent.ID]agentapi.Presence // the existing agents that have records; nil if they are unknown
 	submit func(event.Health) error
@@ -104,7 +106,7 @@ func (t *tracker) update(in round) error {
 			if r.IsContainer() {
 				r.Age = 0
 			}
-		case s == nil && (r.orphaned > orphanTime || r.isExpired(in.now, t.set)):
+		case s == nil && (r.orphaned > orphanTime || in.isExpired(r, t.set)):
 			t.quota.Release(r.Sender())
 			delete(t.records, id)
 		case in.wouldHear(id, r):
@@ -116,6 +118,12 @@ func (t *tracker) update(in round) error {
 		r.IsUnknown = r.IsUnknown && in.now.Sub(r.Last) < day
 	}
 	return t.announce(in, overdue[:min(len(overdue), maxAlerts)])
+}
+
+// isExpired reports whether a source that no node lists any more can be forgotten.
+func (in round) isExpired(r *record, set config.SourceSettings) bool {
+	keep := r.keepTime(set)
+	return in.now.Sub(r.Last) > keep && (in.clock == nil || in.clock.Age(r.Last) > keep)
 }
 
 // isRemoved reports whether the source's agent no longer exists.

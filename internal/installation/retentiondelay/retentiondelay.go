@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/statefile"
 )
@@ -71,8 +72,14 @@ func Load(dir string) (Waits, error) {
 	if errors.Is(err, statefile.ErrDamaged) {
 		return nil, fmt.Errorf("%w; 'testudo alerts prune' replaces the file", err)
 	}
-	now := time.Now()
-	return slices.DeleteFunc(s.Waits, func(w Wait) bool { return !w.Until.IsZero() && !now.Before(w.Until) }), nil
+	isOver := func(w Wait) bool {
+		if w.Until.IsZero() || time.Now().Before(w.Until) {
+			return false
+		}
+		clock, _ := trustedtime.Load(dir) // the node reports the error
+		return !clock.Cutoff(period).Before(w.Until.Add(-period))
+	}
+	return slices.DeleteFunc(s.Waits, isOver), nil
 }
 
 // DaysInForce returns the number of past days for which a node keeps its alerts or archives. It

@@ -31,7 +31,7 @@ var (
 		Name:      "identity-expires",
 		Severity:  status.Warning,
 		Title:     "The node's certificate isn't renewed",
-		CoveredBy: []string{"identity-not-stored"},
+		CoveredBy: []string{"identity-not-stored", "clock-differs"},
 	}
 )
 
@@ -96,7 +96,7 @@ func (c Certificate) Conditions(now time.Time) status.Conditions {
 	switch {
 	case now.Before(c.NotBefore):
 		text = fmt.Sprintf("is not valid before %s: %s.", day(c.NotBefore), c.Effect)
-		remedy = "Check the system clock."
+		remedy = "Check the system clock. If it is right, the certificate was made while it was wrong. " + remedy
 	case now.After(c.NotAfter):
 		text = fmt.Sprintf("expired on %s: %s.", day(c.NotAfter), c.Effect)
 	case c.NotAfter.Sub(now) < expiryNotice:
@@ -118,7 +118,7 @@ func identityConditions(holder *identity.Holder, lifetime time.Duration, now tim
 	}
 	return status.Conditions{identityExpires.With(
 		"The node's own certificate is valid only until "+day(self.Expires)+"; after that the master refuses it.",
-		"Restore the connection to the master, which renews it. If it has expired, run 'testudo join --again' with a new token.")}
+		"Check this machine's clock. Restore the connection to the master, which renews it. If it has expired, run 'testudo join --again' with a new token.")}
 }
 
 func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }

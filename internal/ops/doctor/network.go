@@ -201,8 +201,8 @@ func dialAddress(address string) string {
 
 const (
 	// Thresholds for the difference between two nodes' clocks. At skewWarning or more,
-	// the nodes' timestamps can't be compared reliably. At skewError or more, agents
-	// wrongly appear disconnected or active.
+	// the nodes' timestamps can't be compared reliably. At skewError or more, a search
+	// of the last minutes misses alerts.
 	skewWarning = 5 * time.Second
 	skewError   = 5 * time.Minute
 )
@@ -249,7 +249,7 @@ func (x *exam) skew(master string, d time.Duration) {
 	const remedy = "Synchronise the clocks of all nodes with NTP."
 	switch ahead := d.Abs(); {
 	case ahead >= skewError:
-		x.fail(remedy, "The clock of the master %s differs from this one by %s: agents will wrongly appear disconnected or active.",
+		x.fail(remedy, "The clock of the master %s differs from this one by %s, so alerts get wrong times.",
 			master, ahead.Round(time.Second))
 	case ahead >= skewWarning:
 		x.warn(remedy, "The clock of the master %s differs from this one by %s.", master, ahead.Round(time.Millisecond))

@@ -285,8 +285,20 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	}
 	m.stateFailures.Recovered(m.log, "Agent states can be read from the agent database again.")
 	existing.KeyHash = hash
-	replace, why := w.force.Decide(m.sinceTakeover(old, existing), w.hash, time.Now().Unix())
+	now := time.Now()
+	replace, why := w.force.Decide(m.withTrustedTimes(m.sinceTakeover(old, existing), now), w.hash, now.Unix())
 	return verdict{replace: replace, why: why}
+}
+
+// withTrustedTimes corrects an agent's times, so that a wrong clock neither gets it replaced early nor
+// protects it until that clock's date.
+func (m *Master) withTrustedTimes(e enrolment.Existing, now time.Time) enrolment.Existing {
+	for _, stamp := range []*int64{&e.DisconnectedAt, &e.AddedAt} {
+		if *stamp > 0 {
+			*stamp = now.Unix() - int64(m.cfg.Clock.Age(time.Unix(*stamp, 0))/time.Second)
+		}
+	}
+	return e
 }
 
 func connected(e enrolment.Existing) bool { return e.Known && e.Status != agent.NeverConnected }

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
@@ -51,6 +52,7 @@ type MasterConfig struct {
 	InCluster     bool                      // clustering is enabled in the configuration
 	MaxQueued     int                       // maximum number of changes queued for the database; default 10,000
 	Confirmations *Confirmations            // shared with the node's other roles; may be nil
+	Clock         *trustedtime.Clock        // may be nil
 	Log           *slog.Logger
 	Metrics       *status.Registry
 	Health        *status.Board

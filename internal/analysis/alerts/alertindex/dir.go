@@ -75,6 +75,9 @@ func (d Dir) Pruned() dayfile.Pruned {
 	return pruned
 }
 
+// Order returns the order in which the files were written.
+func (d Dir) Order() dayfile.Order { return d.series().Order(d.path(d.String())) }
+
 // Listing holds the files of a Dir.
 type Listing struct {
 	Files []dayfile.ID // the oldest first

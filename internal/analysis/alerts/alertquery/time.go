@@ -32,6 +32,9 @@ func Period(since, until string, now time.Time) (from, to time.Time, err error) 
 	return from, to, err
 }
 
+// IsRelative reports whether a time of Period counts back from now, as "24h" does.
+func IsRelative(text string) bool { return ago.MatchString(text) }
+
 func parseTime(text string, now time.Time, addDays int) (time.Time, error) {
 	if text == "" || text == "all" {
 		return time.Time{}, nil

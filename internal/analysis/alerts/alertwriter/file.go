@@ -113,34 +113,6 @@ func (w *Writer) arrange(use Files) []*file {
 	return needed
 }
 
-// openDay opens f's file for the day on which now falls. Normally it appends to that day's
-// highest-numbered file. It starts a new file if the existing one exceeds Options.MaxSize,
-// or is already signed or compressed, as happens after the clock was set back.
-func (w *Writer) openDay(f *file, now time.Time) error {
-	number := w.lastNumber(f, now)
-	path := w.path(f, now, number)
-	info, err := os.Lstat(path)
-	isTooLarge := err == nil && w.o.MaxSize > 0 && info.Size() > w.o.MaxSize
-	isSigned := err == nil && exists(w.path(f, now, 0)+".sum")
-	if isTooLarge || isSigned || exists(path+".gz") {
-		number++
-	}
-	return w.openFile(f, now, number)
-}
-
-// lastNumber returns the highest number among a day's files. A retention may have deleted the first ones.
-func (w *Writer) lastNumber(f *file, now time.Time) (number int) {
-	today := w.idOf(now, 0)
-	month := filepath.Dir(f.series.Name(today))
-	entries, _ := os.ReadDir(filepath.Dir(w.path(f, now, 0))) // opening the file reports the error
-	for _, entry := range entries {
-		if id, _, ok := f.series.Parse(month + "/" + entry.Name()); ok && id.Day == today.Day {
-			number = max(number, id.Number)
-		}
-	}
-	return number
-}
-
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/alertwriter"
 	"testudo/internal/analysis/alerts/statistics"
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/lifecycle"
 )
@@ -134,7 +135,7 @@ func (o *Output) rotationTime() time.Time {
 		return time.Now()
 	}
 	now := time.Now().Add(-quietDelay)
-	if zone := cmp.Or(o.o.Files.Zone, time.Local); now.After(clock) && now.In(zone).YearDay() != clock.In(zone).YearDay() {
+	if zone := cmp.Or(o.o.Files.Zone, time.Local); now.After(clock) && dayfile.DayOf(now.In(zone)) != dayfile.DayOf(clock.In(zone)) {
 		return now
 	}
 	return clock

@@ -13,9 +13,9 @@ import (
 
 // backlog returns the uncompressed size of the source's files from a position on.
 func backlog(dir string, source Source, at position) (size int64) {
-	names, _ := listFiles(dir, source) // the reader reports unreadable directories
+	names, files, _ := listFiles(dir, source) // the reader reports unreadable directories
 	for _, name := range names {
-		switch order := compareFiles(name, at.File); {
+		switch order := files.compare(name, at.File); {
 		case order == 0:
 			size += max(plainSize(filepath.Join(dir, name))-at.Offset, 0)
 		case order > 0:
@@ -78,9 +78,10 @@ func (f *Forwarder) needs(path string) bool {
 	if f.d.Mirror != nil {
 		return f.d.Mirror.Needs(dayfile.IDOf(name))
 	}
+	order := orderIn(f.in.dir, f.d.Source)
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return compareFiles(f.done.File, name) <= 0
+	return order.compare(f.done.File, name) <= 0
 }
 
 // IsSettled reports whether WaitingFor is exact. Soon after the start it also names

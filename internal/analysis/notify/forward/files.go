@@ -13,25 +13,38 @@ import (
 	"testudo/internal/analysis/dayfile"
 )
 
-// compareFiles orders the names of day files by the time at which they were written.
-// Other names, such as "", come first.
-func compareFiles(a, b string) int { return dayfile.IDOf(a).Compare(dayfile.IDOf(b)) }
+// fileOrder orders the names of day files as they were written. Other names, such as "", come first.
+// The zero value orders them by their dates and numbers.
+type fileOrder struct{ dayfile.Order }
 
-// listFiles returns the names of a source's day files in dir, the oldest first, and the
+func orderIn(dir string, source Source) fileOrder { return fileOrder{source.series().Order(dir)} }
+
+func (o fileOrder) compare(a, b string) int { return o.Compare(dayfile.IDOf(a), dayfile.IDOf(b)) }
+
+// isBefore reports whether a reader passes one position before another.
+func (o fileOrder) isBefore(a, b position) bool {
+	if a.File == b.File {
+		return a.Offset < b.Offset
+	}
+	return o.compare(a.File, b.File) < 0
+}
+
+// listFiles returns the names of a source's day files in dir, in their order, and the
 // directories that it can't list. Compressed files are listed without their ".gz".
-func listFiles(dir string, source Source) (names []string, unreadable []dayfile.Unreadable) {
+func listFiles(dir string, source Source) (names []string, order fileOrder, unreadable []dayfile.Unreadable) {
 	unreadable = dayfile.Walk(dir, func(name string, _ fs.DirEntry) {
 		if name = strings.TrimSuffix(name, ".gz"); source.hasFile(name) {
 			names = append(names, name)
 		}
 	})
-	slices.SortFunc(names, compareFiles)
-	return slices.Compact(names), unreadable
+	order = orderIn(dir, source)
+	slices.SortFunc(names, order.compare)
+	return slices.Compact(names), order, unreadable
 }
 
 // following returns the first of the sorted names that comes after file, or "".
-func following(names []string, file string) string {
-	if i := slices.IndexFunc(names, func(name string) bool { return compareFiles(name, file) > 0 }); i >= 0 {
+func (o fileOrder) following(names []string, file string) string {
+	if i := slices.IndexFunc(names, func(name string) bool { return o.compare(name, file) > 0 }); i >= 0 {
 		return names[i]
 	}
 	return ""

@@ -80,7 +80,7 @@ func (f *foldSender) collect(ctx context.Context) {
 
 // skipOld gives up the messages whose alerts are all older than Options.MaxAge.
 func (f *foldSender) skipOld() {
-	old := f.queue.filter(func(m *message) bool { return time.Since(m.Last) > f.o.MaxAge })
+	old := f.queue.filter(func(m *message) bool { return f.o.isTooOld(m.Last) })
 	for _, m := range old {
 		f.giveUp(&f.status.Skipped, m, skippedMessage, skippedCause)
 	}

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/status"
@@ -158,7 +159,8 @@ type Options struct {
 	Home   confine.Dir
 	MaxAge time.Duration // older alerts are skipped
 	Log    *slog.Logger
-	Health *status.Board // may be nil
+	Health *status.Board      // may be nil
+	Clock  *trustedtime.Clock // may be nil
 
 	// HasUnusable says that a destination is off because of a mistake in its settings. Pool.Use
 	// then deletes no position, so that the destination finds its backlog once it is mended.

@@ -190,7 +190,7 @@ func (f *Forwarder) markSent() {
 func (f *Forwarder) advance() {
 	f.state.position = f.finished()
 	f.state.Trail = f.in.trail
-	f.state.Delivered = f.state.Delivered.after(f.state.position)
+	f.state.Delivered = f.state.Delivered.after(f.state.position, f.in.order)
 	f.in.delivered = f.state.Delivered
 	f.mu.Lock()
 	f.done = f.state.position
@@ -287,15 +287,20 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 // newLookahead returns a Forwarder that only reads ahead for f. It is silent, because f reports damaged
 // and old records in their turn. The caller must close its reader.
 func (f *Forwarder) newLookahead() *Forwarder {
-	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Log: slog.New(slog.DiscardHandler)}, f.d)
+	search := newForwarder(Options{Home: f.o.Home, MaxAge: f.o.MaxAge, Clock: f.o.Clock, Log: slog.New(slog.DiscardHandler)}, f.d)
 	search.in.delivered = f.in.delivered
 	return search
+}
+
+// isTooOld reports whether an alert of this time is surely older than MaxAge.
+func (o *Options) isTooOld(t time.Time) bool {
+	return time.Since(t) > o.MaxAge && t.Before(o.Clock.Cutoff(o.MaxAge))
 }
 
 // skipIfOld counts a as skipped and reports true if it is older than Options.MaxAge.
 func (f *Forwarder) skipIfOld(a *Alert) bool {
 	switch {
-	case time.Since(a.Time) <= f.o.MaxAge:
+	case !f.o.isTooOld(a.Time):
 		return false
 	case f.lostEarlier.covers(spanOf(a.Time, a.Time)): // the saved position can precede skipped alerts
 		f.countLoss(&f.status.Skipped, 1, skippedMessage, skippedCause)

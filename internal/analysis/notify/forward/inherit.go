@@ -52,7 +52,12 @@ func (all forwarders) withUnusable(o Options) forwarders {
 	all = slices.Clip(all)
 	for _, old := range orphans {
 		if o.HasUnusable && old.Destination != "" {
-			all = append(all, &Forwarder{d: Destination{Name: old.Destination, Source: old.source}, done: old.position, isSettled: true})
+			all = append(all, &Forwarder{
+				d:         Destination{Name: old.Destination, Source: old.source},
+				in:        reader{dir: filepath.Join(o.Home.Name(), old.source.dir())},
+				done:      old.position,
+				isSettled: true,
+			})
 		}
 	}
 	return all

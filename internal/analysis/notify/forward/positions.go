@@ -27,7 +27,7 @@ func LoadPositions(home string, mirrors ...Destination) (p Positions) {
 		saved, _ := statefile.LoadFrom(home, savedState(path.Join(layout.NotifyPositions, entry.Name())))
 		_, source, _ := splitStateFile(entry.Name())
 		d := Destination{Name: cmp.Or(saved.Destination, entry.Name()), Source: source}
-		p.all = append(p.all, &Forwarder{d: d, done: saved.position})
+		p.all = append(p.all, &Forwarder{d: d, in: reader{dir: filepath.Join(home, source.dir())}, done: saved.position})
 	}
 	return p
 }

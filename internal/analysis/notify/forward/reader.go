@@ -15,6 +15,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/diskreserve"
 	"testudo/internal/platform/openfile"
 )
@@ -42,7 +43,8 @@ type reader struct {
 	dir    string // logs/alerts or logs/archives
 	source Source
 	lost   func(file string, err error) // reports that the rest of a file can't be read
-	trail  *trail                       // nil if the files are read in the order of their names
+	trail  *trail                       // nil if the files are read in their order
+	order  fileOrder                    // as of the last listing
 
 	delivered *delivered // the beginnings of files that open skips; may be nil
 
@@ -56,10 +58,16 @@ type reader struct {
 	used   int
 }
 
+// list is like listFiles, and updates r.order.
+func (r *reader) list() (names []string, unreadable []dayfile.Unreadable) {
+	names, r.order, unreadable = listFiles(r.dir, r.source)
+	return names, unreadable
+}
+
 // seekEnd moves past all existing alerts.
 func (r *reader) seekEnd(ctx context.Context) error {
 	r.close()
-	names, _ := listFiles(r.dir, r.source) // ignore unreadable directories: the next method reports them
+	names, _ := r.list() // ignore unreadable directories: the next method reports them
 	r.at = position{File: findCurrent(r.dir, r.source, names), Offset: endOffset}
 	if r.at.File == "" {
 		r.at.Offset = 0
@@ -192,7 +200,7 @@ func (r *reader) next(ctx context.Context) ([]byte, error) {
 		if err == nil && r.isBeingWritten() {
 			return nil, nil
 		}
-		names, unreadable := listFiles(r.dir, r.source)
+		names, unreadable := r.list()
 		current := findCurrent(r.dir, r.source, names)
 		if err == nil && r.file != nil {
 			// Read once more: the analysis may have appended to this file just before it
@@ -201,7 +209,7 @@ func (r *reader) next(ctx context.Context) ([]byte, error) {
 				return record, nil
 			}
 		}
-		if err := checkGap(unreadable, r.at.File, following(names, r.at.File)); err != nil {
+		if err := checkGap(unreadable, r.at.File, r.order.following(names, r.at.File)); err != nil {
 			return nil, err
 		}
 		if moved, err := r.moveOn(ctx, names, current, err); !moved {
@@ -220,10 +228,10 @@ func (r *reader) isBeingWritten() bool {
 // it has failed with the error cause. It reports false if there is nothing more to read
 // yet.
 func (r *reader) moveOn(ctx context.Context, names []string, current string, cause error) (moved bool, err error) {
-	switch order := compareFiles(r.at.File, current); {
+	switch order := r.order.compare(r.at.File, current); {
 	case current == "":
 		return false, nil
-	case order > 0 && r.trail == nil: // the clock was set back, or the newest files were deleted
+	case order > 0 && r.trail == nil: // wazuh-analysisd's clock was set back, or the newest files were deleted
 		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
 		return false, r.seekEnd(ctx)
 	case order == 0:
@@ -239,10 +247,10 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	}
 	r.close()
 	if r.trail == nil {
-		r.at = position{File: following(names, r.at.File)}
+		r.at = position{File: r.order.following(names, r.at.File)}
 	} else {
 		r.trail = r.trail.leave(r.dir, names, r.at)
-		r.at = r.trail.next(r.dir, names, r.at.File, current)
+		r.at = r.trail.next(r.dir, names, r.order, r.at.File, current)
 	}
 	return true, nil
 }

@@ -84,10 +84,10 @@ func (f *Forwarder) earliestUnsent(ctx context.Context) time.Time {
 	if p.findFiles(&rest.in) != nil {
 		return p.since
 	}
-	p.files = slices.DeleteFunc(p.files, func(file string) bool { return compareFiles(file, f.done.File) < 0 })
+	p.files = slices.DeleteFunc(p.files, func(file string) bool { return rest.in.order.compare(file, f.done.File) < 0 })
 	rest.period = p
 	for !rest.atEnd {
-		if a := rest.next(ctx); a != nil && f.done.isBefore(a.end) {
+		if a := rest.next(ctx); a != nil && rest.in.order.isBefore(f.done, a.end) {
 			p.until = a.Time
 		}
 	}
@@ -100,7 +100,7 @@ func (f *Forwarder) earliestUnsent(ctx context.Context) time.Time {
 // findFiles sets p.files.
 func (p *period) findFiles(in *reader) error {
 	first, last := p.since.Add(-fileSlack), p.until.Add(fileSlack)
-	names, unreadable := listFiles(in.dir, in.source)
+	names, unreadable := in.list()
 	for _, dir := range unreadable {
 		if dir.Overlaps(dayfile.DayOf(first.UTC()), dayfile.DayOf(last.UTC())) {
 			return dir.Err

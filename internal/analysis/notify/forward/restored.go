@@ -31,12 +31,12 @@ func (d *delivered) of(file string) int64 {
 }
 
 // after returns d, or nil if a reader at this position has begun all files of d.
-func (d *delivered) after(at position) *delivered {
+func (d *delivered) after(at position, order fileOrder) *delivered {
 	if d == nil {
 		return nil
 	}
 	for file := range d.Offsets {
-		if compareFiles(file, at.File) > 0 || file == at.File && at.Offset == 0 {
+		if order.compare(file, at.File) > 0 || file == at.File && at.Offset == 0 {
 			return d
 		}
 	}
@@ -44,12 +44,12 @@ func (d *delivered) after(at position) *delivered {
 }
 
 // reached returns how much of a file the destination has got.
-func (s *state) reached(file string) int64 {
+func (s *state) reached(file string, files fileOrder) int64 {
 	at := s.position
 	if s.UnderWay.Alerts > 0 {
 		at = s.UnderWay.End
 	}
-	switch order := compareFiles(file, at.File); {
+	switch order := files.compare(file, at.File); {
 	case order < 0:
 		return endOffset
 	case order == 0:
@@ -171,9 +171,9 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	}
 	base := cmp.Or(own, archived)
 	offsets := map[string]int64{}
-	names, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
+	names, order, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
 	for _, name := range names {
-		offsets[name] = base.reached(name)
+		offsets[name] = base.reached(name, order)
 		if own == nil && dayfile.IDOf(name).Day == dayfile.IDOf(base.File).Day {
 			offsets[name] = 0 // the backup's position is in other files, unless an Arrival says otherwise
 		}
@@ -182,7 +182,7 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	isChanged := false
 	for _, a := range r.Arrivals {
 		if source.hasFile(a.File) && (own == nil || a.Kind != Present) {
-			offsets[a.File] = r.reachedIn(a, base.File, own, archived)
+			offsets[a.File] = r.reachedIn(a, base.File, order, own, archived)
 			isChanged = true
 		}
 	}
@@ -192,7 +192,7 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	if own != nil && archived != nil && !r.IsSameDisk {
 		own.Lost.inherit(archived.Lost)
 	}
-	return withOffsets(*base, offsets)
+	return withOffsets(*base, offsets, order)
 }
 
 // isReplaced reports whether a position refers to an earlier file of its name. The node may have
@@ -207,18 +207,18 @@ func (r Restore) isReplaced(source Source, at position) bool {
 }
 
 // reachedIn returns how much of an arriving file a destination has got. current is the file of its position.
-func (r Restore) reachedIn(a Arrival, current string, own, archived *state) int64 {
+func (r Restore) reachedIn(a Arrival, current string, order fileOrder, own, archived *state) int64 {
 	offset := a.Size // the records are older than the destination
 	if archived != nil && a.From != "" {
-		if before := archived.reached(a.From); before != endOffset {
+		if before := archived.reached(a.From, order); before != endOffset {
 			offset = min(max(before-a.Omitted, 0), a.Size)
 		}
 	}
 	switch {
 	case own != nil && a.Kind == Repaired:
-		return max(offset, own.reached(a.File))
+		return max(offset, own.reached(a.File, order))
 	case own != nil && a.File == a.From && (r.IsSameDisk || a.File == current):
-		offset = max(offset, min(own.reached(a.File), a.Size))
+		offset = max(offset, min(own.reached(a.File, order), a.Size))
 	}
 	if offset == a.Size && a.Kind == Added && dayfile.IDOf(a.File).Day < dayfile.IDOf(current).Day {
 		return endOffset // the analysis won't append to it
@@ -227,8 +227,8 @@ func (r Restore) reachedIn(a Arrival, current string, own, archived *state) int6
 }
 
 // withOffsets returns s at the first file that may have undelivered records.
-func withOffsets(s state, offsets map[string]int64) *state {
-	names := slices.SortedFunc(maps.Keys(offsets), compareFiles)
+func withOffsets(s state, offsets map[string]int64, order fileOrder) *state {
+	names := slices.SortedFunc(maps.Keys(offsets), order.compare)
 	for len(names) > 1 && offsets[names[0]] == endOffset {
 		delete(offsets, names[0])
 		names = names[1:]

@@ -117,6 +117,7 @@ func (f *Forwarder) resume() {
 	}
 	f.in.at = f.state.position
 	f.in.trail = f.state.Trail
+	f.in.order = orderIn(f.in.dir, f.in.source)
 	f.in.delivered = f.state.Delivered
 }
 

@@ -3,13 +3,14 @@ package forward
 import (
 	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/dayfile"
 )
 
-// trail records how far the reader of a Bulk has read each day. The order of the names
-// isn't enough: after the clock was changed, the analysis returns to earlier days or jumps
+// trail records how far the reader of a Bulk has read each day. wazuh-analysisd records
+// no dayfile.Order: after the clock was changed, it returns to earlier days or jumps
 // over days that are finished. A trail never changes, so a saved state can share it.
 type trail struct {
 	// Since is the file in which the destination began. Earlier days are history, which
@@ -34,7 +35,7 @@ func (t trail) leave(dir string, names []string, at position) *trail {
 		return &t
 	}
 	days := map[string]dayEnd{}
-	oldest := dayOf(names[0])
+	oldest := dayOf(slices.MinFunc(names, fileOrder{}.compare))
 	maps.Copy(days, t.Days)
 	maps.DeleteFunc(days, func(day string, _ dayEnd) bool { return day < oldest })
 	days[dayOf(at.File)] = dayEnd{at, uint32(plainSize(filepath.Join(dir, at.File)))}
@@ -43,8 +44,8 @@ func (t trail) leave(dir string, names []string, at position) *trail {
 
 // next returns the first unread place for a reader that has left the file "from". The
 // current file comes last, because the reader stays there.
-func (t trail) next(dir string, names []string, from, current string) position {
-	isAllBefore := compareFiles(current, t.Since) < 0 // the destination may have begun with a clock that was ahead
+func (t trail) next(dir string, names []string, order fileOrder, from, current string) position {
+	isAllBefore := order.compare(current, t.Since) < 0 // the destination may have begun with a clock that was ahead
 	for _, name := range names {
 		switch end, isKnown := t.Days[dayOf(name)]; {
 		case name == current:
@@ -54,8 +55,8 @@ func (t trail) next(dir string, names []string, from, current string) position {
 			if hasOtherSize && !dayfile.IsShortened(dir, name) {
 				return end.position
 			}
-		case isKnown && compareFiles(name, end.File) < 0:
-		case isKnown, compareFiles(name, t.Since) >= 0, isAllBefore && compareFiles(from, name) < 0 && compareFiles(name, current) < 0:
+		case isKnown && order.compare(name, end.File) < 0:
+		case isKnown, order.compare(name, t.Since) >= 0, isAllBefore && order.compare(from, name) < 0 && order.compare(name, current) < 0:
 			return position{File: name}
 		}
 	}

@@ -136,7 +136,7 @@ func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end positi
 	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.urgentSearch.sent[search.in.began] }
 	search.held = f.held
 	search.in.at = f.in.at
-	if f.in.at.isBefore(f.urgentSearch.at) {
+	if orderIn(f.in.dir, f.in.source).isBefore(f.in.at, f.urgentSearch.at) {
 		search.in.at = f.urgentSearch.at
 	}
 	for len(alerts) == 0 && !search.atEnd && ctx.Err() == nil {
@@ -145,11 +145,4 @@ func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end positi
 		}
 	}
 	return alerts, search.in.at
-}
-
-func (p position) isBefore(other position) bool {
-	if p.File == other.File {
-		return p.Offset < other.Offset
-	}
-	return compareFiles(p.File, other.File) < 0
 }

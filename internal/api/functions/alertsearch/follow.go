@@ -219,10 +219,12 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
-	for len(files) > 0 && isOfTheFuture(selected.dir, files[len(files)-1]) {
+	order := selected.dir.Order()
+	for len(files) > 0 && !order.IsMoved(files[len(files)-1]) && isOfTheFuture(selected.dir, files[len(files)-1]) {
 		files = files[:len(files)-1]
 	}
 	f.scan.listing.Files = files
+	files = slices.SortedFunc(slices.Values(files), order.Compare)
 	switch {
 	case r.AtEnd:
 		files = files[max(len(files)-1, 0):]
@@ -235,9 +237,9 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 		f.scan.report("%s was deleted or the clock was set back, so later alerts may be missing.", selected.dir.Name(f.Next.file()))
 	}
 	for _, id := range files {
-		if order := id.Compare(f.Next.file()); order > 0 && !f.More {
+		if side := order.Compare(id, f.Next.file()); side > 0 && !f.More {
 			f.Next = Position{Day: id.Day, Number: id.Number}
-		} else if order != 0 || f.More || f.Next.Offset == fileEnd {
+		} else if side != 0 || f.More || f.Next.Offset == fileEnd {
 			continue
 		}
 		if err := f.readFile(ctx, id); err != nil {
@@ -254,8 +256,8 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	return &f.followReply, ctx.Err()
 }
 
-// isOfTheFuture reports whether a file was written while the clock was ahead. It sorts after the
-// file in use, so a follower that entered it would get no further alerts.
+// isOfTheFuture reports whether a file was written while the clock was ahead. Without a dayfile.Order
+// it sorts after the file in use, so a follower that entered it would get no further alerts.
 func isOfTheFuture(d alertindex.Dir, id dayfile.ID) bool {
 	if id.Day <= dayfile.DayOf(time.Now()) {
 		return false

@@ -21,8 +21,9 @@ type job struct {
 	cancel context.CancelFunc
 	done   chan struct{} // closed when the search has ended
 
-	held    func() *alertbucket.Held // nil with bucket
-	deleted problems                 // see reply.Deleted
+	held     func() *alertbucket.Held // nil with bucket
+	misdated []misdating
+	deleted  problems // see reply.Deleted
 
 	captions map[groupKey]Caption // may be read once done is closed
 
@@ -58,6 +59,7 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 		j.bucket = s.newBucketScan(r, f, visit)
 		j.scan = j.bucket.scan
 	} else {
+		j.misdated = s.misdatings(r, f)
 		j.scan = s.newScan(f, visit)
 		j.held = s.heldOf(j.scan.listing, r.Archives, &j.scan.problems)
 	}
@@ -98,6 +100,7 @@ func (j *job) searchFiles(ctx context.Context) {
 	if r.Rows > 0 || r.readsAll() {
 		j.scan.run(ctx)
 		j.findOlderFormers(ctx)
+		j.checkMisdated(ctx)
 	}
 	if r.Groups > 0 {
 		past := j.store.history(ctx, r)

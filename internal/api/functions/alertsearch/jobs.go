@@ -75,6 +75,7 @@ func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *re
 	own := *r
 	own.Wanted = wanted{}
 	own.WantsHeld = false
+	own.Sent = time.Time{}
 	own.Inbox = inbox.Version{} // or a slow search would begin again whenever somebody closes a group
 	text, err := json.Marshal([]any{p.JSON(), own})
 	if err != nil {
@@ -82,6 +83,7 @@ func (s *Store) join(ctx context.Context, user string, p rbac.Permissions, r *re
 	}
 	key := string(text)
 	own.Inbox = r.Inbox
+	own.Sent = r.Sent
 	all := &s.jobs
 	if j, hasRoom := all.find(key, user, nil); j != nil || !hasRoom {
 		return j, nil

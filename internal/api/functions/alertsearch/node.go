@@ -2,6 +2,7 @@ package alertsearch
 
 import (
 	"context"
+	"time"
 
 	"testudo/internal/platform/buildinfo"
 )
@@ -12,6 +13,7 @@ const errOutdated = sentence("It runs " + buildinfo.Outdated + ". Upgrade it to 
 
 // findOn sends a request to one node.
 func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (reply, error) {
+	r.Sent = time.Now()
 	found, err := ask[reply](ctx, c, who, n, findFunction, "request", &r)
 	if err != nil {
 		return reply{}, err

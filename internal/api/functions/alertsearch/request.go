@@ -31,8 +31,9 @@ type request struct {
 	Bucket    *bucketRequest `json:"bucket,omitempty"`
 
 	// These don't change the search. They only add to the reply.
-	WantsHeld bool   `json:"wants_held,omitempty"`
-	Wanted    wanted `json:"wanted,omitzero"`
+	Sent      time.Time `json:"sent,omitzero"` // by the asking node's clock
+	WantsHeld bool      `json:"wants_held,omitempty"`
+	Wanted    wanted    `json:"wanted,omitzero"`
 
 	Inbox inbox.Version `json:"inbox,omitzero"` // with Query.State; a running search keeps its own
 }

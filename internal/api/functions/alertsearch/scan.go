@@ -34,6 +34,8 @@ type scan struct {
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
 	wait    func(context.Context) // may pause the scan between blocks; may be nil
 
+	stepDays []int // see addStepDays
+
 	floor atomic.Int64 // older alerts are no longer needed
 	done  atomic.Int64 // in bytes of text; see size
 	problems
@@ -48,6 +50,7 @@ func (s *Store) newScan(f *filter, visit func(*scanner) error) *scan {
 		sc.report("It can’t list a folder of %s: %s.", f.dir, reason(err))
 	}
 	sc.files = sc.listing.Around(f.since.Local(), f.until.Local())
+	sc.addStepDays(s.cfg.Clock)
 	return sc
 }
 
@@ -62,7 +65,7 @@ func (s *scan) eachFile(ctx context.Context, use func(f *alertindex.File, rest *
 			s.cantRead(s.filter.dir, id, err)
 			continue
 		}
-		if !endsBefore(f, s.floor.Load()) {
+		if !endsBefore(f, s.floor.Load()) || slices.Contains(s.stepDays, id.Day) {
 			s.indexes.ReadIndex(f)
 			use(f, f.Rest(isGrowing(s.listing, f)))
 		}

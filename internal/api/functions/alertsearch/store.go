@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/throttle"
 )
 
@@ -26,12 +27,13 @@ type Agents interface {
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }
 
-// StoreConfig configures a Store. Its functions may be nil, and so may Pacer and Bucket.
+// StoreConfig configures a Store. Its functions may be nil, and so may Pacer, Bucket and Clock.
 type StoreConfig struct {
 	Home, Node string
 	Agents     Agents
 	Pacer      *throttle.Pacer
 	Bucket     *Bucket
+	Clock      *trustedtime.Clock
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/keytable"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/confine"
 )
 
@@ -34,6 +35,7 @@ type Config struct {
 	Home    confine.Dir
 	Ruleset RulesetStore
 	Groups  Store
+	Clock   *trustedtime.Clock // may be nil
 
 	IsMounted    func(file string) bool
 	Findings     func(file string, text []byte) []*rulecheck.Finding // returns the warnings about a valid text

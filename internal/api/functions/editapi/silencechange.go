@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/query"
+	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 )
@@ -98,13 +99,13 @@ func (a *API) removeSilence(ctx context.Context, c *dapi.Call, args silenceArgs)
 }
 
 // Expired returns the expired silences that the master should delete, and the time at which the next
-// one expires, or zero.
+// one expires, or zero. That time has passed if only an untrusted date has ended a silence.
 func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 	files, err := a.silenceFiles()
 	for _, f := range files {
 		switch s := a.readSilence(f); {
 		case s.ReadOnly != "": // the mount would restore the file
-		case s.Expired:
+		case s.HasExpiredAt(a.cfg.Clock.Earliest()):
 			expired = append(expired, s)
 		case s.ExpiresBefore(next):
 			next = s.Expires
@@ -118,4 +119,27 @@ func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 func (a *API) DeleteExpired(s *Silence) error {
 	f := ruleFile(path.Base(s.Path))
 	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(f, s.Version))
+}
+
+// Postdated returns the silences with an expiry that were made while the clock was ahead.
+func (a *API) Postdated() (postdated []Silence) {
+	files, _ := a.silenceFiles() // Expired returns the error
+	for _, f := range files {
+		s := a.readSilence(f)
+		isFuture := s.Created.Sub(a.cfg.Clock.Latest()) > time.Hour && !s.OrEarlier
+		if isFuture && !s.Expires.IsZero() && s.ReadOnly == "" {
+			postdated = append(postdated, s)
+		}
+	}
+	return postdated
+}
+
+// Redate lets a silence that Postdated has returned begin now, and last as long as its author meant.
+// It fails like DeleteExpired.
+func (a *API) Redate(ctx context.Context, s *Silence) error {
+	f := ruleFile(path.Base(s.Path))
+	now := time.Now().Truncate(time.Second)
+	s.Created, s.Expires = now, now.Add(s.Expires.Sub(s.Created))
+	own := &dapi.Call{Permissions: rbac.All()}
+	return a.cfg.Ruleset.PutText(ctx, own, s.Path, s.WriteInto(f.name, s.text), a.unchanged(f, s.Version))
 }

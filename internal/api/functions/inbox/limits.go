@@ -29,7 +29,7 @@ var defaultLimits = limits{entries: 300_000, bytes: 128 << 20, dailyBytes: 4 << 
 func (s *Store) checkQuota(next *act) error {
 	used := next.size
 	for _, a := range slices.Backward(s.log.acts) {
-		if next.Time.Sub(a.Time) > 24*time.Hour {
+		if next.Time.Sub(a.Time).Abs() > 24*time.Hour {
 			break
 		}
 		if a.User == next.User {

@@ -33,10 +33,13 @@ func (sel *Selection) Period() (first, last int64) {
 	return first, last
 }
 
-// endBy limits the spans in the files of t's day and later to the alerts up to t.
-func (sel *Selection) endBy(t time.Time) {
+// endBy limits the spans in the files of t's day and later to the alerts up to t. It spares a
+// span within a file that exists already, because a clock was ahead. hasDay may be nil.
+func (sel *Selection) endBy(t time.Time, hasDay func(node string, day int) bool) {
 	for i := range sel.Spans {
-		if s := &sel.Spans[i]; s.To >= FileOf(dayfile.DayOf(t), 0) {
+		s := &sel.Spans[i]
+		exists := s.From == s.To && hasDay != nil && hasDay(s.Node, int(s.To/filesPerDay))
+		if !exists && s.To >= FileOf(dayfile.DayOf(t), 0) {
 			s.Last = min(s.Last, t.UnixMilli())
 		}
 	}
@@ -57,10 +60,11 @@ type File int64
 // LastFile follows all files. A span from 0 to LastFile goes by time alone.
 const LastFile File = 1e14
 
+const filesPerDay = 100_000
+
 // FileOf returns the File with a sequence number of a day such as 20260514.
 func FileOf(day, number int) File {
-	const perDay = 100_000
-	return File(day)*perDay + File(min(number, perDay-1))
+	return File(day)*filesPerDay + File(min(number, filesPerDay-1))
 }
 
 // Alert is the place, the time and the level of one alert.

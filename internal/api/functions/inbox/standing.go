@@ -53,7 +53,7 @@ func (s *Store) describe(ctx context.Context, c *dapi.Call, args describeArgs) (
 		if len(t) > 0 {
 			seen.Serial = t[len(t)-1].Serial
 		}
-		seen.endBy(time.Now().Add(maxClockLead))
+		seen.endBy(time.Now().Add(maxClockLead), s.cfg.HasDay)
 		seen.IsLimited = v != nil && seen.Query != ""
 		if len(seen.Spans) > 0 {
 			list[i].Ticket = s.head.seal(&seen)

@@ -59,6 +59,8 @@ type Config struct {
 	RetentionDays func() int // for how long alerts are kept at least; 0 if for ever
 	// OldestAlert returns a time before which no node, bucket or indexer has alerts, or zero if it is unknown.
 	OldestAlert func(context.Context) time.Time
+	// HasDay reports whether a node has alerts in the files of a day such as 20260514. It may be nil.
+	HasDay func(node string, day int) bool
 
 	Log *slog.Logger
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/installation/agent"
@@ -291,5 +292,19 @@ func TestAct_ClosesNeitherReopenedNorFutureAlerts(t *testing.T) {
 	}
 	if out := d.do("b", Close, "done", shown); len(out.Changed) > 0 {
 		t.Error("an outdated list closes what was reopened")
+	}
+}
+
+func TestAct_ClosesAlertsThatAWrongClockHasPostdated(t *testing.T) {
+	d := openDesk(t, t.TempDir())
+	day := dayfile.DayOf(time.Now().AddDate(0, 0, 365))
+	for _, exists := range []bool{false, true} {
+		seen := sightOf(1, -365)
+		seen.Spans[0].From, seen.Spans[0].To = FileOf(day, 0), FileOf(day, 0)
+		d.cfg.HasDay = func(_ string, asked int) bool { return exists && asked == day }
+		last := d.do("a", Note, "seen", d.look(seen).Ticket).Changed[0].Last
+		if isCovered := time.Until(last) > maxClockLead; isCovered != exists {
+			t.Errorf("the file exists: %t; the ticket ends at %v", exists, last)
+		}
 	}
 }

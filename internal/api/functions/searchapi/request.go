@@ -31,8 +31,11 @@ const (
 	Get    Operation = "get"
 )
 
-// defaultPeriod is the length of a period whose start isn't given.
-const defaultPeriod = 24 * time.Hour
+// The length of a period whose start isn't given.
+const (
+	defaultPeriod = 24 * time.Hour
+	defaultSince  = "24h"
+)
 
 // Request is one call of an operation. The JSON names are those of the parameters.
 type Request struct {
@@ -94,10 +97,9 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	}
 	if _, until, err := alertquery.Period("", q.Until, q.Now); err != nil {
 		return q, fmt.Errorf("until: %w", err)
+	} else if q.Since == "" && until.IsZero() {
+		q.Since = defaultSince
 	} else if q.Since == "" {
-		if until.IsZero() {
-			until = q.Now
-		}
 		q.Since = time.UnixMilli(max(until.Add(-defaultPeriod).UnixMilli(), 0)).UTC().Format(time.RFC3339Nano)
 	}
 	if _, _, err := alertquery.Period(q.Since, "", q.Now); err != nil {

@@ -40,6 +40,10 @@ type Status struct {
 	Chunks  int // number of chunks stored in the last finished exchange
 
 	Problem status.Problem // on a master: failures to store the worker's data
+
+	// On a master: how far the worker's clock is ahead, once that has been measured twice.
+	Lead    time.Duration
+	HasLead bool
 }
 
 // Source is the worker's database.

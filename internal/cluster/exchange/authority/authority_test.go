@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/freeport"
 	"testudo/internal/testkit/ledgertest"
@@ -320,4 +321,25 @@ func TestJoin_OnlyItsOwnHomeTakesAnAbsentWorkersName(t *testing.T) {
 	token := m.token(identity.Worker, 1)
 	wantError(t, newNode(t, "old").join(token), "is taken")
 	check.Must(t, identity.Join(t.Context(), token, identity.JoinRequest{Name: "old", Again: true}, func(j identity.Joined) error { return old.own.Save(j.Identity) }))
+}
+
+func TestMaster_AWrongClockLocksNobodyOut(t *testing.T) {
+	const year = 365 * 24 * time.Hour
+	m := newNode(t, "a").lead(nil, func(c *MasterConfig) { c.Clock = trustedtime.Jumped(year) })
+	away, token := m.joined("away", identity.Worker), m.token(identity.Worker, 1)
+	m.edit(func(r *register) { r.named("away").Expires = time.Now().Add(time.Hour - year) })
+	away.connected(m)
+
+	m.edit(func(r *register) {
+		n := r.named("away")
+		n.Issued, n.Expires = time.Now().Add(year), time.Now().Add(2*year)
+		for _, i := range r.invitations {
+			i.Created, i.Expires = i.Created.Add(year), i.Expires.Add(year)
+		}
+	})
+	check.Must(t, m.renew(t.Context()))
+	if expires := m.register().named("away").Expires; time.Until(expires) > m.cfg.Lifetime {
+		t.Errorf("a postdated certificate lasts until %v", expires)
+	}
+	wantError(t, newNode(t, "late").join(token), "check the master's clock")
 }

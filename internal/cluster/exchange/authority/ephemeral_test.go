@@ -56,7 +56,7 @@ func TestEphemeral_OutlastsAMasterThatDropsUnknownFields(t *testing.T) {
 		stored[key] = bytes.ReplaceAll(value, []byte(`,"ephemeral":true`), nil)
 	}
 	r := decode(stored)
-	if n := r.named("w"); n.Ephemeral || !r.isEphemeral(n) || !r.isDue(n, time.Hour) {
+	if n := r.named("w"); n.Ephemeral || !r.isEphemeral(n) || !r.isDue(n, time.Hour, nil) {
 		t.Errorf("the worker: %+v", n)
 	}
 	for _, i := range r.invitations {

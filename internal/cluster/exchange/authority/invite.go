@@ -35,7 +35,7 @@ func (m *Master) invite(ctx context.Context, i *invitation, valid time.Duration,
 		if err := m.ensureAuthority(r); err != nil {
 			return err
 		}
-		r.pruneInvitations(i.Created)
+		r.pruneInvitations(m.cfg.Clock.Earliest())
 		if len(r.invitations) >= maxInvitations {
 			return fmt.Errorf("the cluster has %d invitations that haven't expired; revoke some", maxInvitations)
 		}

@@ -132,7 +132,9 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	case i.Revoked:
 		return nil, errors.New("the token was revoked; " + another)
 	case !now.Before(i.Expires):
-		return nil, fmt.Errorf("the token expired at %s; %s", formatTime(i.Expires), another)
+		return nil, fmt.Errorf("the token expired at %s; if the master's clock is right, %s", formatTime(i.Expires), another)
+	case i.isPostdated(now):
+		return nil, fmt.Errorf("the token was made at %s, which is in the future; check the master's clock, and %s", formatTime(i.Created), another)
 	}
 	if i.Tries >= i.Uses+maxRepeats || !r.isRepeating(q.Name, i) && i.Left() <= 0 {
 		return nil, errors.New("the token has already been used as often as it allows; " + another)
@@ -144,7 +146,7 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	switch {
 	case q.Name == m.cfg.Name:
 		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)
-	case old != nil && old.Confirmed && !old.hasExpired(now) && !isSuccessor,
+	case old != nil && old.Confirmed && !old.hasExpired(m.expiryTime()) && !isSuccessor,
 		i.For == "" && slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }),
 		i.For == "" && old == nil && !q.Again && slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name }),
 		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):

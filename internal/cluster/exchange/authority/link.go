@@ -108,7 +108,7 @@ func (m *Master) isCurrent(l *link) bool {
 // It registers an unknown key as a plain worker; see Admit.
 func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error {
 	published := m.register()
-	if n := published.nodes[l.key]; n != nil && n.Confirmed && !published.isDue(n, m.cfg.Lifetime) {
+	if n := published.nodes[l.key]; n != nil && n.Confirmed && !published.isDue(n, m.cfg.Lifetime, m.cfg.Clock) {
 		return nil
 	}
 	return m.update(ctx, func(r *register) error {
@@ -128,7 +128,7 @@ func (m *Master) confirm(ctx context.Context, l *link, peer identity.Peer) error
 		switch {
 		case n.Forgotten:
 			return errRevoked
-		case r.isDue(n, m.cfg.Lifetime):
+		case r.isDue(n, m.cfg.Lifetime, m.cfg.Clock):
 			return r.issue(n, m.cfg.Lifetime)
 		}
 		return nil

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -30,7 +31,8 @@ type MasterConfig struct {
 	Port     int // the cluster's port on this node
 	Own      *identity.Holder
 	Tables   *ledger.Tables
-	Lifetime time.Duration // of a certificate
+	Lifetime time.Duration      // of a certificate
+	Clock    *trustedtime.Clock // may be nil
 
 	Addresses func() []string           // HOST:PORT of this node and the other voters, the best first
 	Workers   func() []member.Member    // the connected workers
@@ -148,7 +150,7 @@ func (m *Master) renewOwn(r *register) (identity.Identity, error) {
 		}
 		own, n = identity.New(), nil
 	}
-	if n != nil && n.Role == identity.Eligible && !r.isDue(n, m.cfg.Lifetime) {
+	if n != nil && n.Role == identity.Eligible && !r.isDue(n, m.cfg.Lifetime, m.cfg.Clock) {
 		n.Confirmed, n.Candidate = true, false
 		return own, nil
 	}
@@ -223,11 +225,17 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 		return fmt.Errorf("this node has joined as %s; set its <node_name> to that, or %s", n.Name, identity.ComeBack)
 	case n.Role == identity.Witness:
 		return fmt.Errorf("%s has joined as a witness, which can't be a worker", n.Name)
-	case n.hasExpired(time.Now()):
-		return fmt.Errorf("the certificate of %s expired at %s, while the node was away; to bring it back, %s", n.Name, formatTime(n.Expires), identity.ComeBack)
+	case n.hasExpired(m.expiryTime()):
+		return fmt.Errorf("the certificate of %s expired at %s, while the node was away; if the master's clock is right, bring the node back: %s",
+			n.Name, formatTime(n.Expires), identity.ComeBack)
 	}
 	peer.Role = n.Role
 	return nil
+}
+
+// expiryTime returns the time by which certificates expire, so that a wrong clock locks no worker out.
+func (m *Master) expiryTime() time.Time {
+	return m.cfg.Clock.Cutoff(m.cfg.Lifetime).Add(m.cfg.Lifetime)
 }
 
 func formatTime(t time.Time) string { return t.UTC().Format(time.DateTime + " MST") }

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 )
 
 // The keys of Table (docs/internals/identities.md#the-register).
@@ -81,8 +82,14 @@ type invitation struct {
 }
 
 func (i *invitation) isOpen(now time.Time) bool {
-	return !i.Revoked && now.Before(i.Expires) && i.Left() > 0
+	return !i.Revoked && now.Before(i.Expires) && !i.isPostdated(now) && i.Left() > 0
 }
+
+// maxClockLead is how far in the future a certificate or an invitation may have been made.
+const maxClockLead = time.Hour
+
+// isPostdated reports whether a clock that was ahead has made the invitation last too long.
+func (i *invitation) isPostdated(now time.Time) bool { return i.Created.Sub(now) > maxClockLead }
 
 func hashOf(secret identity.Secret) string {
 	sum := sha256.Sum256(secret)
@@ -196,9 +203,11 @@ func (r *register) issue(n *record, lifetime time.Duration) (err error) {
 }
 
 // isDue reports whether n needs a new certificate: after a rotation, once a third of its
-// lifetime is over, or if it has become or ceased to be ephemeral.
-func (r *register) isDue(n *record, lifetime time.Duration) bool {
-	return n.Issuer != r.root.Trust.Authority || time.Until(n.Expires) < lifetime*2/3 || n.Ephemeral != r.isEphemeral(n)
+// lifetime is over, if a clock that was ahead has made it last too long, or if it has become or ceased
+// to be ephemeral.
+func (r *register) isDue(n *record, lifetime time.Duration, clock *trustedtime.Clock) bool {
+	hasWrongEnd := time.Until(n.Expires) < lifetime*2/3 || n.Issued.Sub(clock.Latest()) > maxClockLead
+	return n.Issuer != r.root.Trust.Authority || hasWrongEnd || n.Ephemeral != r.isEphemeral(n)
 }
 
 // updateTrust derives the root's lists from the records.

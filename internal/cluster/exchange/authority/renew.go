@@ -73,7 +73,7 @@ func (m *Master) abandoned(r *register) (nodes []*record) {
 			continue
 		}
 		for _, i := range r.invitations {
-			if i.ID == n.Invitation && i.For == "" && (i.Revoked || time.Since(i.Expires) > identity.JoinTime) {
+			if i.ID == n.Invitation && i.For == "" && (i.Revoked || m.cfg.Clock.HasPassed(i.Expires.Add(identity.JoinTime))) {
 				nodes = append(nodes, n)
 			}
 		}
@@ -85,7 +85,7 @@ func (m *Master) abandoned(r *register) (nodes []*record) {
 func (m *Master) due(r *register) (due []*record) {
 	present := m.present()
 	for _, n := range r.nodes {
-		if !n.Forgotten && n.Confirmed && present[n.Name] && r.isDue(n, m.cfg.Lifetime) {
+		if !n.Forgotten && n.Confirmed && present[n.Name] && r.isDue(n, m.cfg.Lifetime, m.cfg.Clock) {
 			due = append(due, n)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"slices"
-	"time"
 
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/config"
@@ -41,7 +40,7 @@ func (m *Master) checkStanding(r *register, q identity.JoinRequest, role identit
 	held, old := r.nodes[q.Holds], r.named(q.Name)
 	replacesVoter := m.isMember(q.Name) || old != nil && old.Role.Votes()
 	switch {
-	case q.Holds != "" && (held == nil || !held.Forgotten && !held.hasExpired(time.Now())):
+	case q.Holds != "" && (held == nil || !held.Forgotten && !held.hasExpired(m.expiryTime())):
 		return identity.ErrNotNeeded // an unknown key may be another cluster's, whose data the node must keep
 	case q.Name == m.cfg.Name || slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }):
 		return fmt.Errorf("another node named %.100q is connected; stop one of the two", q.Name)

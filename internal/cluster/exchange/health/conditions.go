@@ -37,6 +37,8 @@ type conditionsRequest struct {
 	Rank *int `json:"rank,omitempty"`
 	// Mute is set in the rounds of a master that can't raise alerts.
 	Mute *muteness `json:"mute,omitempty"`
+	// LeadMS is set in the rounds, if the worker's clock differs from the others.
+	LeadMS int64 `json:"lead_ms,omitempty"`
 }
 
 // workerConditions is a worker's reply to nodeCommand.
@@ -45,6 +47,7 @@ type workerConditions struct {
 	Total    int               `json:"total"`
 	Checked  bool              `json:"checked,omitempty"` // see Report.Checked
 	UptimeMS int64             `json:"uptime_ms,omitempty"`
+	NowMS    int64             `json:"now_ms,omitempty"`
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"`
 }
 
@@ -57,6 +60,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 	if request.Rank != nil {
 		w.rank.Store(int64(*request.Rank))
 		w.mute.Store(request.Mute)
+		w.cfg.Clock.SetLead(time.Duration(request.LeadMS) * time.Millisecond)
 	} else {
 		w.cfg.Recheck()
 	}
@@ -75,6 +79,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 			Total:    len(all),
 			Checked:  true,
 			UptimeMS: w.cfg.Health.Age().Milliseconds(),
+			NowMS:    time.Now().UnixMilli(),
 			DiskDays: own.DiskDays,
 		})
 		if len(text) <= fanout.MaxState {
@@ -98,7 +103,7 @@ func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, ask
 		Timeout: conditionsTime + echoTime,
 		Only:    func(node string) bool { return wanted[node] != nil },
 		Worker: func(ctx context.Context, s *session.Session) (workerConditions, error) {
-			return askWorker(ctx, s, requests[s.Name()], wanted[s.Name()])
+			return m.askWorker(ctx, s, requests[s.Name()], wanted[s.Name()])
 		},
 	})
 	for node, c := range answers {
@@ -117,11 +122,16 @@ func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, ask
 
 const askThatNode = "Run 'testudo doctor' on that node."
 
-// askWorker returns the conditions of the worker at s. If that fails, it sets r.Silent and r.Busy.
-func askWorker(ctx context.Context, s *session.Session, request conditionsRequest, r *Report) (workerConditions, error) {
+// askWorker returns the conditions of the worker at s, and reads its clock. If that fails, it sets
+// r.Silent and r.Busy.
+func (m *Master) askWorker(ctx context.Context, s *session.Session, request conditionsRequest, r *Report) (workerConditions, error) {
 	asking, cancel := context.WithTimeout(ctx, conditionsTime)
 	defer cancel()
+	asked := time.Now()
 	c, err := fanout.Call(asking, s, nodeCommand, request, fanout.MaxState)
+	if err == nil && c.NowMS != 0 {
+		m.clocks.note(s.Name(), readClock(time.UnixMilli(c.NowMS), asked, time.Now()))
+	}
 	r.Silent = err != nil
 	r.Busy = r.Silent && member.Responds(ctx, s, echoTime)
 	return c, err

@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -53,13 +54,16 @@ type MasterConfig struct {
 	Ephemeral func() map[string]string
 	// Remark returns Report.Remark. It may be nil.
 	Remark func() string
+
+	Clock *trustedtime.Clock // learns whether it differs from the other nodes; may be nil
 }
 
 // Master answers Command and ForgetCommand on the master node.
 type Master struct {
-	cfg   MasterConfig
-	name  string
-	unfit []string // the workers that couldn't have reported the master's loss in the last Round
+	cfg    MasterConfig
+	name   string
+	clocks clocks
+	unfit  []string // the workers that couldn't have reported the master's loss in the last Round
 }
 
 // NewMaster returns a Master that reports from the sources in cfg.
@@ -113,11 +117,12 @@ func (m *Master) reports(ctx context.Context, name, asker string) (reports []Rep
 func (m *Master) All() (reports []Report) {
 	r := m.cfg.Registry()
 	members := r.Members()
-	present := append(make([]Report, 0, 1+len(members)), m.reportSelf(r))
+	verdict := m.judgeClocks(members)
+	present := append(make([]Report, 0, 1+len(members)), m.reportSelf(r, verdict))
 	seen := map[string]bool{m.name: true}
 	for _, w := range members {
 		seen[w.Name] = true
-		present = append(present, m.reportConnected(r, w))
+		present = append(present, m.reportConnected(r, w, verdict))
 	}
 	for _, d := range r.Absent() {
 		if !seen[d.Name] {
@@ -138,12 +143,13 @@ func (m *Master) Report(name string) Report { return m.withEphemeral([]Report{m.
 
 func (m *Master) reportOn(name string) Report {
 	r := m.cfg.Registry()
+	verdict := m.judgeClocks(r.Members())
 	if name == m.name {
-		return m.reportSelf(r)
+		return m.reportSelf(r, verdict)
 	}
 	for _, w := range r.Members() {
 		if w.Name == name {
-			return m.reportConnected(r, w)
+			return m.reportConnected(r, w, verdict)
 		}
 	}
 	for _, d := range r.Absent() {
@@ -161,7 +167,7 @@ func (m *Master) reportOn(name string) Report {
 
 // reportSelf reports on the master itself. Findings about absent or rejected nodes come
 // first.
-func (m *Master) reportSelf(registry Registry) Report {
+func (m *Master) reportSelf(registry Registry, verdict clockVerdict) Report {
 	r := Report{
 		Node:    m.name,
 		ToldBy:  m.name,
@@ -178,6 +184,7 @@ func (m *Master) reportSelf(registry Registry) Report {
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	r.addComponents(m.cfg.Components)
+	r.addClock(verdict)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.name)
 	if r.State != Well {
 		r.Summary = fmt.Sprintf("%s is the master and is running, but has problems.", m.name)
@@ -301,11 +308,12 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 }
 
 // reportConnected reports on a connected worker.
-func (m *Master) reportConnected(registry Registry, w member.Member) Report {
+func (m *Master) reportConnected(registry Registry, w member.Member, verdict clockVerdict) Report {
 	r := Report{Node: w.Name, ToldBy: m.name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	s := m.cfg.Snapshot(w)
 	m.addSilence(&r, &s)
+	r.addClock(verdict)
 	m.addFiles(&r, w, &s.Files)
 	r.addTransferProblem(statesFailing, s.Info.Problem, "Storing the states of its agents in this master's database")
 	r.addTransferProblem(groupsFailing, s.Groups.Problem, "Storing the groups of agents in its database")

@@ -14,6 +14,7 @@ const RoundInterval = 2 * time.Second
 func (m *Master) Round(ctx context.Context) Assessment {
 	reports := m.All()
 	requests := m.assignDuties(reports)
+	m.tellLeads(requests)
 	m.addWorkersConditions(ctx, reports, m.name, requests)
 
 	m.unfit = nil

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -39,6 +40,8 @@ type WorkerConfig struct {
 	Enrolment  Enrolment
 	IsPortOpen func() bool      // reports whether the settings open the enrolment port now; nil means always
 	Components *status.Registry // components whose status implements Explainer add findings; may be nil
+
+	Clock *trustedtime.Clock // see MasterConfig
 }
 
 // Worker answers the commands "t_why" ([Command]) and "t_forget" ([ForgetCommand]) on a

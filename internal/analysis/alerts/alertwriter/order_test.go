@@ -1,0 +1,55 @@
+package alertwriter
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"testudo/internal/analysis/dayfile"
+	"testudo/internal/testkit/check"
+)
+
+// The files in their Order hold the records as they were written, however the date moves.
+func TestWriter_RecordsTheOrderOfItsFiles(t *testing.T) {
+	parent := t.TempDir()
+	rapid.Check(t, func(r *rapid.T) {
+		dir, err := os.MkdirTemp(parent, "")
+		check.Must(t, err)
+		o := Options{Dir: dir, Use: AlertsJSON}
+		w := open(t, o, evening)
+		var want strings.Builder
+		for i, days := range rapid.SliceOfN(rapid.SampledFrom([]int{-365, -1, 0, 1, 2, 365}), 1, 8).Draw(r, "days") {
+			now := evening.AddDate(0, 0, days)
+			if rapid.Bool().Draw(r, "restarts") {
+				closeWriter(t, w)
+				w = open(t, o, now)
+			}
+			w.Rotate(now)
+			if rapid.Bool().Draw(r, "writes") {
+				b := Batch{Text: []byte(strconv.Itoa(i) + "\n")}
+				want.Write(b.Text)
+				b.End(AlertsJSON, -1)
+				w.Append(&b)
+			}
+		}
+		closeWriter(t, w)
+
+		alerts := filepath.Join(dir, "alerts")
+		files := dayfile.AlertsJSON.Files(alerts)
+		slices.SortFunc(files, dayfile.AlertsJSON.Order(alerts).Compare)
+		var got strings.Builder
+		for _, id := range files {
+			text, err := os.ReadFile(filepath.Join(alerts, dayfile.AlertsJSON.Name(id)))
+			check.Must(t, err)
+			got.Write(text)
+		}
+		if got.String() != want.String() {
+			r.Fatalf("the files %v hold %q, want %q", files, got.String(), want.String())
+		}
+	})
+}
