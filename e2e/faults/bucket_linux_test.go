@@ -98,6 +98,14 @@ func TestBucket_IsOneMoreDestination(t *testing.T) {
 	await("\n5 alerts", count...)
 	await("[]", "alerts", "gaps", "--json")
 	wantStored(1, 2, 3, 4, 5)
+	check.Eventually(t, "a search that lists nothing again", func() bool {
+		before := server.Counts().Lists
+		await("\n5 alerts", "alerts", "count", "--since", fmt.Sprint(200+before, "h"), "counted") // no repeat of a query
+		return server.Counts().Lists == before
+	})
+	check.Eventually(t, "the worker's outline", func() bool {
+		return strings.Contains(e2e.ReadFile(master, layout.BucketStates+"/outlines.json"), `{"node":"`+worker.Name+`","oldest"`)
+	})
 
 	server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	addOldDay(t, master, 1, "counted 6")

@@ -17,7 +17,7 @@ func newBucket(b *base, bucket *alertsearch.Bucket, e *election, destinations *f
 	s.run("check of the bucket", func(ctx context.Context) error {
 		hasRun = true
 		mayLead := func() bool { return b.isMaster.Load() || e.view() != nil }
-		bucket.Watch(ctx, mayLead, b.health)
+		bucket.Watch(ctx, b.home, mayLead, b.health, b.taskLog("Search"))
 		return nil
 	})
 	s.onClose(always(func() {

@@ -130,7 +130,7 @@ func (s *roleRunner) masterSearch(ctx context.Context, r *role) (rolePart, error
 }
 
 func (s *roleRunner) workerSearch(_ context.Context, r *role) (rolePart, error) {
-	r.worker.coverage = &alertcoverage.Worker{Catalogue: s.functions.catalogue, Home: s.home}
+	r.worker.coverage = &alertcoverage.Worker{Catalogue: s.functions.catalogue, Home: s.home, Bucket: s.functions.bucket}
 	return rolePart{
 		exchanges: []member.Exchange{r.worker.coverage},
 		commands:  []command{leftToMaster(alertcoverage.Command)},
@@ -145,7 +145,9 @@ func alertNodes(c *fanout.Cluster) []alertsearch.Node {
 	nodes = append(nodes, alertsearch.Node{Name: c.Self, Connected: true, Testudo: true})
 	for _, name := range names[1:] {
 		s := c.Session(name)
-		nodes = append(nodes, alertsearch.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()})
+		n := alertsearch.Node{Name: name, Connected: s != nil, Testudo: s != nil && s.PeerIsTestudo()}
+		n.NeedsAllNames = n.Testudo && !s.PeerHas(alertsearch.FeatureOtherNodes)
+		nodes = append(nodes, n)
 	}
 	return nodes
 }

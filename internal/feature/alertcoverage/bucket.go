@@ -30,6 +30,13 @@ const (
 // rechecks spaces the checks of a loss. They repeat, because its node may still be uploading.
 var rechecks = retry.Policy{First: 2 * time.Second, Max: time.Hour}
 
+// longestPause stretches rechecks.Max up to a day for an old loss, because stores charge for each request.
+func longestPause(l alertbucket.Lost) time.Duration {
+	const ageFactor = 8
+	age := time.Since(time.UnixMilli(l.Until))
+	return min(max(age/ageFactor, rechecks.Max), 24*time.Hour)
+}
+
 // verdict says how much of a loss the bucket has.
 type verdict struct {
 	saved int64 // see alertbucket.Bucket.Saved
@@ -269,11 +276,14 @@ func (all *verdicts) renew(ctx context.Context, in lossIn) error {
 		v.pause = min(v.pause, recheckAfterRefusal)
 	case saved >= in.Until:
 		v.saved = saved
-		v.pause = rechecks.Max
+		v.pause = longestPause(in.Lost)
 		v.wholeSince = cmp.Or(v.wholeSince, time.Now())
 	default:
 		v.saved = saved
 		v.wholeSince = time.Time{}
+		if v.pause >= rechecks.Max {
+			v.pause = longestPause(in.Lost)
+		}
 	}
 	v.isProven = v.isProven || err == nil
 	v.due = time.Now().Add(v.pause)

@@ -1,15 +1,20 @@
 package alertcoverage
 
 import (
+	"context"
+	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/objectstore"
+	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
 )
 
@@ -82,6 +87,30 @@ func TestMaster_SaysThatAnUnreadBucketMayHaveALoss(t *testing.T) {
 		if note := w.listGaps(w.Context(), nil).Note; note == "" || !strings.HasSuffix(w.Remark(), note) {
 			w.Errorf("got the note %q, and the remark %q", note, w.Remark())
 		}
+	})
+}
+
+func TestWorker_TellsTheBucketWhoHasLeft(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.raise(1)
+		w.upload("w")
+		home := w.newHome()
+		standby := &Worker{Catalogue: w.worker, Home: home, Bucket: w.cfg.Bucket}
+		ctx, cancel := context.WithCancel(w.Context())
+		defer cancel()
+		go standby.Bucket.Watch(ctx, home, func() bool { return true }, status.NewBoard(), w.cfg.Log)
+		wantSaved := func(q question, want string) {
+			synctest.Wait()
+			_, err := standby.answer(ctx, q)
+			check.Must(w, err)
+			synctest.Wait()
+			if text, _ := home.ReadFile(layout.BucketStates + "/outlines.json"); !strings.Contains(string(text), want) {
+				w.Errorf("the outlines lack %s: %s", want, text)
+			}
+		}
+		wantSaved(question{Snapshot: &snapshot{Master: "m", Losses: map[string][]loss{"w": {{Until: 77}}}}}, `"noted":77`)
+		time.Sleep(20 * time.Minute)
+		wantSaved(question{}, fmt.Sprint(`"watched":`, time.Now().UnixMilli()))
 	})
 }
 

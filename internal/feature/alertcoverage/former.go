@@ -20,7 +20,7 @@ const (
 	// joined under the name otherNodes.
 	maxFormer        = 1000
 	maxFormerPeriods = 2000
-	otherNodes       = "(other nodes)"
+	otherNodes       = alertsearch.OtherNodes
 )
 
 // span is a period, inclusive. The zero value is empty.

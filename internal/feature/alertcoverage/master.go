@@ -213,6 +213,7 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 	o := m.current().snapshot(m.cfg.Catalogue.node)
 	o.Restored = m.cfg.Catalogue.restoredAt
 	digest := o.digest()
+	m.cfg.Bucket.NoteNodes(o.nodes())
 
 	_, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[struct{}]{
 		Feature: feature,

@@ -9,6 +9,7 @@ import (
 	"sort"
 	"time"
 
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/statefile"
@@ -48,6 +49,22 @@ func (all records) snapshot(master string) snapshot {
 }
 
 func (o snapshot) digest() string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, o))) }
+
+// nodes returns the argument of alertsearch.Bucket.NoteNodes.
+func (o snapshot) nodes() map[string]int64 {
+	nodes := map[string]int64{}
+	for node, losses := range o.Losses {
+		for _, l := range losses {
+			nodes[node] = max(nodes[node], l.Until)
+		}
+	}
+	delete(nodes, otherNodes)
+	nodes[o.Master] = alertsearch.IsMember
+	for _, node := range o.Workers {
+		nodes[node] = alertsearch.IsMember
+	}
+	return nodes
+}
 
 // records returns records without files. Nobody expects the former master, so the next round
 // takes its alerts for lost.
@@ -126,6 +143,12 @@ func (m *Master) withSnapshot(ask asker, o snapshot, digest string) asker {
 func (w *Worker) answer(ctx context.Context, q question) (report, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if q.Snapshot != nil {
+		w.nodes = q.Snapshot.nodes()
+	}
+	if w.nodes != nil {
+		w.Bucket.NoteNodes(w.nodes)
+	}
 	if q.Snapshot == nil {
 		r, err := w.Catalogue.answer(ctx, q)
 		r.Snapshot = w.snapshot

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/platform/confine"
 )
@@ -14,15 +15,18 @@ import (
 type Worker struct {
 	Catalogue *Catalogue
 	Home      confine.Dir
+	Bucket    *alertsearch.Bucket // may be nil
 	master    atomic.Pointer[session.Session]
 
 	mu       sync.Mutex
-	snapshot string // the digest of the stored snapshot
+	snapshot string           // the digest of the stored snapshot
+	nodes    map[string]int64 // of the last snapshot; nil before the first
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
+	mux.Offer(alertsearch.FeatureOtherNodes)
 	handle(mux, cmdReport, maxRounds, func(ctx context.Context, payload []byte) (report, error) {
 		q, err := decode[question](payload)
 		if err != nil {

@@ -17,8 +17,8 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// BucketSearch describes the search for a rare word among alerts that only the bucket has. A node
-// caches nothing of the bucket, so every search is cold.
+// BucketSearch describes the search for a rare word among alerts that only the bucket has. A reload
+// before each search empties the node's cache of the bucket.
 type BucketSearch struct {
 	IsBacklog bool   `json:"backlog"` // whole days were uploaded, instead of an object a minute
 	Pieces    int    `json:"objects"` // with alerts
@@ -150,8 +150,14 @@ func uploadInParts(ctx context.Context, u *bucketout.Uploader, path string, text
 func (s *BucketSearch) search(ctx context.Context, b *searchBench, server *mocks3.Server) error {
 	const runs = 5
 	ms := make(Samples, runs)
-	before := server.Counts()
 	for i := range ms {
+		if _, err := b.node.Run(ctx, "", "reload"); err != nil {
+			return err
+		}
+		if err := waitUntilIdle(ctx, b.node); err != nil {
+			return err
+		}
+		before := server.Counts()
 		began := time.Now()
 		n, err := b.count(ctx, alertsearch.Query{Text: rareWord, Rows: 50, Count: true})
 		if err != nil {
@@ -161,10 +167,12 @@ func (s *BucketSearch) search(ctx context.Context, b *searchBench, server *mocks
 			return fmt.Errorf("the search counts %d alerts instead of %d", n, b.history.days)
 		}
 		ms[i] = time.Since(began).Seconds() * 1000
+		after := server.Counts()
+		s.Requests += after.Requests - before.Requests
+		s.Fetched += after.BytesOut - before.BytesOut
 	}
-	after := server.Counts()
 	s.MS = figure(ms)
-	s.Requests = (after.Requests - before.Requests) / runs
-	s.Fetched = (after.BytesOut - before.BytesOut) / runs
+	s.Requests /= runs
+	s.Fetched /= runs
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -24,7 +25,8 @@ const (
 	// Requests is how many requests a Bucket has under way at most.
 	Requests = 64
 
-	maxNodes = 2000
+	// MaxNodes bounds the names in a bucket. Six new workers a day take 45 years to reach it.
+	MaxNodes = 100_000
 	maxDays  = 20_000
 
 	// Bounds of one node's day. They allow for about 500 GB of alerts.
@@ -39,11 +41,21 @@ var ErrTooLarge = fmt.Errorf("the day has more than %d objects without a summary
 type Bucket struct {
 	store objectstore.Store
 	slots *semaphore.Weighted
+
+	listings, ranges *cache
+	snapshots        *atomic.Uint64 // the number of the last snapshot
+	snapshot         uint64         // 0 unless this Bucket is one
 }
 
-// New returns a Bucket that reads from store.
+// New returns a Bucket that sends each request to store.
 func New(store objectstore.Store) *Bucket {
-	return &Bucket{store: store, slots: semaphore.NewWeighted(Requests)}
+	return &Bucket{
+		store:     store,
+		slots:     semaphore.NewWeighted(Requests),
+		listings:  newCache(maxListingBytes),
+		ranges:    newCache(maxRangeBytes),
+		snapshots: new(atomic.Uint64),
+	}
 }
 
 // IsOutage reports whether an error concerns the whole bucket, so that further requests are useless.
@@ -57,11 +69,15 @@ func IsOutage(err error) bool {
 }
 
 func (b *Bucket) read(ctx context.Context, name string, r objectstore.Range) (data []byte, size int64, err error) {
-	if err := b.slots.Acquire(ctx, 1); err != nil {
-		return nil, 0, err
-	}
-	defer b.slots.Release(1)
-	return objectstore.ReadRange(ctx, b.store, name, r)
+	a := b.ranges.get(request{b.snapshot, name, r}, func() answer {
+		if err := b.slots.Acquire(ctx, 1); err != nil {
+			return answer{err: err}
+		}
+		defer b.slots.Release(1)
+		data, size, err := objectstore.ReadRange(ctx, b.store, name, r)
+		return answer{data: data, size: size, err: err}
+	})
+	return a.data, a.size, a.err
 }
 
 func (b *Bucket) readExactly(ctx context.Context, o Object, offset, length int64) ([]byte, error) {
@@ -76,7 +92,15 @@ func (b *Bucket) readExactly(ctx context.Context, o Object, offset, length int64
 }
 
 // list returns the names in a folder. With an error, it returns those that it has got.
-func (b *Bucket) list(ctx context.Context, folder string, limit int) (names []string, _ error) {
+func (b *Bucket) list(ctx context.Context, folder string, limit int) ([]string, error) {
+	a := b.listings.get(request{snapshot: b.snapshot, name: folder}, func() answer {
+		names, err := b.listStore(ctx, folder, limit)
+		return answer{names: names, err: err}
+	})
+	return a.names, a.err
+}
+
+func (b *Bucket) listStore(ctx context.Context, folder string, limit int) (names []string, _ error) {
 	if err := b.slots.Acquire(ctx, 1); err != nil {
 		return nil, err
 	}
@@ -91,9 +115,17 @@ func (b *Bucket) list(ctx context.Context, folder string, limit int) (names []st
 	return slices.Compact(names), nil
 }
 
-// Nodes returns the names of the nodes that have objects.
+// CheckListing returns an error if the keys can't list the bucket. It sends one request.
+func (b *Bucket) CheckListing(ctx context.Context) error {
+	for _, err := range b.store.List(ctx, objectstore.Query{Folders: true}) {
+		return err
+	}
+	return nil
+}
+
+// Nodes returns the names of the nodes that have objects. It sends a request for each 1,000 names.
 func (b *Bucket) Nodes(ctx context.Context) (nodes []string, _ error) {
-	names, err := b.list(ctx, "", maxNodes)
+	names, err := b.list(ctx, "", MaxNodes)
 	for _, name := range names {
 		node, _ := url.PathUnescape(strings.TrimSuffix(name, "/")) // comparing the names shows a failure
 		if node != "" && (Folder{Node: node}).Below("") == name {

@@ -1,6 +1,8 @@
 package alertbucket
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"slices"
 )
 
@@ -11,6 +13,23 @@ type Held struct {
 	Links []Link     `json:"links,omitempty"` // to files that the node no longer has
 	Disk  uint64     `json:"disk"`            // see Life
 	Since int64      `json:"since,omitempty"` // the node has left out the records before this millisecond
+
+	// Others is a digest of the node's backlog, and of the uploads of files that it no longer has.
+	// It is 0 from Testudo 0.4.
+	Others uint64 `json:"others,omitempty"`
+}
+
+// Stamp returns a digest that changes if the node may have uploaded anything but the new records of
+// its files. While it stays, an earlier listing of the node's folder has all that a search needs.
+func (h *Held) Stamp() [sha256.Size]byte {
+	text := fmt.Append(nil, h.Disk, h.Others, h.Links)
+	for _, f := range h.Files {
+		text = fmt.Appendln(text, f.Day, f.Token, f.Size, f.Runs)
+		if f.HasBacklog() {
+			text = fmt.Appendln(text, f.Unsent.First)
+		}
+	}
+	return sha256.Sum256(text)
 }
 
 // MaxRuns bounds HeldFile.Runs.
@@ -38,6 +57,16 @@ type HeldFile struct {
 	Size   int64   `json:"size"`
 	Runs   []Run   `json:"runs,omitempty"`
 	Unsent *Unsent `json:"unsent_records,omitempty"` // nil if all are uploaded
+}
+
+// HasBacklog reports whether records wait that the node's process hasn't just written. A restore may
+// have added them, so the bucket may have them already.
+func (f *HeldFile) HasBacklog() bool {
+	if f.Unsent == nil {
+		return false
+	}
+	isGrowing := f.Size == Unlimited && len(f.Runs) > 0
+	return !isGrowing || f.Unsent.First.End <= f.Runs[len(f.Runs)-1].Size
 }
 
 // Run records the size of a file when a process began to upload it. Whatever earlier runs have

@@ -64,19 +64,26 @@ func (b *Bucket) Reach(ctx context.Context, f Folder, days []int, until int64) (
 	return r, nil
 }
 
-// Oldest returns the time of a folder's first record, or 0 if that is unknown.
-func (b *Bucket) Oldest(ctx context.Context, f Folder, firstDay int) (int64, error) {
+// Beginning is the start of a folder's uploads. It is zero if that is unknown.
+type Beginning struct {
+	Oldest  int64 // the time of the first record
+	IsFirst bool  // the node had no earlier file
+}
+
+// Beginning returns the start of a folder's uploads. firstDay is the first result of Days.
+func (b *Bucket) Beginning(ctx context.Context, f Folder, firstDay int) (Beginning, error) {
 	objects, err := b.Objects(ctx, f, firstDay)
 	if err != nil {
-		return 0, err
+		return Beginning{}, err
 	}
 	firstOfEachFile := slices.CompactFunc(objects, func(a, b Object) bool { return a.Key == b.Key })
 	indexes, err := b.Open(ctx, firstOfEachFile)
 	if err != nil || len(indexes) == 0 {
-		return 0, err
+		return Beginning{}, err
 	}
 	oldest := slices.MinFunc(indexes, func(a, b *Index) int { return cmp.Compare(a.Oldest, b.Oldest) })
-	return oldest.Oldest, nil
+	first := slices.MinFunc(indexes, func(a, b *Index) int { return a.File.Compare(b.File) })
+	return Beginning{Oldest: oldest.Oldest, IsFirst: first.Previous.Day == 0}, nil
 }
 
 // HasBeginning reports whether the bucket has the first piece of the first file that is left of a day.

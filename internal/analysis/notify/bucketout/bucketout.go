@@ -89,8 +89,7 @@ func (u *Uploader) Try(ctx context.Context) (answer string, err error) {
 	if err := u.add(ctx, name, alertbucket.Empty()); err != nil {
 		return "", err
 	}
-	bucket := alertbucket.New(u.store)
-	_, listErr := bucket.Nodes(ctx)
+	listErr := alertbucket.New(u.store).CheckListing(ctx)
 	_, _, readErr := objectstore.ReadRange(ctx, u.store, name, objectstore.Range{Length: 1})
 	answer = "stored " + name + "; the keys can add but can't search, which is enough for a plain worker, but not for a master or standby"
 	if listErr == nil && readErr == nil {

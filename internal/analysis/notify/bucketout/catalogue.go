@@ -3,9 +3,12 @@ package bucketout
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"hash/fnv"
 	"io/fs"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertbucket"
@@ -174,6 +177,7 @@ func (s *state) unsentRange() (from, to int64) {
 func (c Catalogue) Held(listing *alertindex.Listing) (held alertbucket.Held, failure error) {
 	held.Disk = DiskOf(c.dir.Home)
 	tokens := map[uint64]bool{}
+	stateNames := map[string]bool{}
 	links := []alertbucket.Link{c.linkBefore(afterAll, 0)}
 	waitingFiles := 0
 	for i, id := range listing.Files {
@@ -199,6 +203,7 @@ func (c Catalogue) Held(listing *alertindex.Listing) (held alertbucket.Held, fai
 		}
 		token := alertbucket.Token(c.folder.Node, f.Key)
 		tokens[token] = true
+		stateNames[fmt.Sprintf(stateForm, id.Day, f.Key)] = true
 		held.Files = append(held.Files, alertbucket.HeldFile{Day: id.Day, Token: token, Size: f.Size, Runs: f.Runs, Unsent: unsent})
 		if f.Previous != nil {
 			links = append(links, *f.Previous)
@@ -206,7 +211,29 @@ func (c Catalogue) Held(listing *alertindex.Listing) (held alertbucket.Held, fai
 	}
 	links = append(links, c.linksToDeleted(listing)...)
 	held.Links = slices.DeleteFunc(links, func(l alertbucket.Link) bool { return l.Day == 0 || tokens[l.Token] })
+	held.Others = c.digestOthers(held.Files, stateNames)
 	return held, failure
+}
+
+// digestOthers returns alertbucket.Held.Others. stateNames has the state files of the held files. A state
+// outlives its file, so it also reveals a file that was added, uploaded and deleted between two searches.
+func (c Catalogue) digestOthers(files []alertbucket.HeldFile, stateNames map[string]bool) uint64 {
+	digest := fnv.New64a()
+	for _, f := range files {
+		if f.HasBacklog() {
+			fmt.Fprintln(digest, f.Token)
+		}
+	}
+	for _, entry := range c.listStates() {
+		isState := strings.HasSuffix(entry.Name(), ".json") // and no temporary file
+		if !isState || stateNames[entry.Name()] {
+			continue
+		}
+		if info, err := entry.Info(); err == nil {
+			fmt.Fprintln(digest, entry.Name(), info.ModTime().UnixNano())
+		}
+	}
+	return digest.Sum64()
 }
 
 // linksToDeleted returns links to the days that are gone from a listing.

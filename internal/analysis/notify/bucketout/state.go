@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"math"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"sort"
@@ -118,6 +119,9 @@ func catalogueAt(s Settings, archives bool, defaultEndpoint string) Catalogue {
 		states: fmt.Sprintf("%s/%s-%x", layout.BucketStates, folder.Kind(), target[:8]),
 	}
 }
+
+// Target returns a text that differs for another bucket, endpoint or name of the node.
+func (c Catalogue) Target() string { return path.Base(c.states) }
 
 const stateForm = "%d-%016x.json"
 

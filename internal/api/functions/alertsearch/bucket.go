@@ -1,29 +1,27 @@
 package alertsearch
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
+	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/confine"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
 )
 
 const (
-	// The overview is renewed after overviewTime, or after retryTime if the bucket can't be read.
-	overviewTime = time.Hour
-	retryTime    = 10 * time.Second
+	// The bucket is surveyed after surveyTime, or after retryTime if it can't be read.
+	surveyTime = time.Hour
+	retryTime  = 10 * time.Second
 
 	// contactTime is how long the bucket gets for the first request of a search.
 	contactTime = 5 * time.Second
@@ -42,6 +40,7 @@ var bucketUnreadable = status.Declaration{
 // A nil Bucket is off.
 type Bucket struct {
 	changed chan struct{}
+	noted   chan struct{}              // the outlines have to be read or saved
 	current atomic.Pointer[openBucket] // nil if it is off
 }
 
@@ -51,11 +50,19 @@ type openBucket struct {
 	settings bucketout.Settings
 	store    objectstore.Store
 	opened   time.Time
-	overview atomic.Pointer[overview] // nil before the first check
+	now      func() time.Time // tests replace it
+
+	failure   atomic.Pointer[string] // nil before the first check; "" once a check has succeeded
+	surveying chan struct{}          // see exclusively
+	loading   sync.Once
+	outlines  outlines
+	snapshots snapshots
 }
 
 // NewBucket returns a Bucket that is off.
-func NewBucket() *Bucket { return &Bucket{changed: make(chan struct{}, 1)} }
+func NewBucket() *Bucket {
+	return &Bucket{changed: make(chan struct{}, 1), noted: make(chan struct{}, 1)}
+}
 
 // Use switches to other settings. Calls must not overlap.
 func (b *Bucket) Use(set bucketout.Settings) error {
@@ -69,7 +76,14 @@ func (b *Bucket) Use(set bucketout.Settings) error {
 		if err != nil {
 			return err
 		}
-		next = &openBucket{Bucket: alertbucket.New(store), settings: set, store: store, opened: time.Now()}
+		next = &openBucket{
+			Bucket:    alertbucket.New(store),
+			settings:  set,
+			store:     store,
+			opened:    time.Now(),
+			now:       time.Now,
+			surveying: make(chan struct{}, 1),
+		}
 	}
 	if old := b.current.Swap(next); old != nil {
 		old.store.Close()
@@ -80,8 +94,14 @@ func (b *Bucket) Use(set bucketout.Settings) error {
 // Close closes the connections.
 func (b *Bucket) Close() error { return b.Use(bucketout.Settings{}) }
 
-// Recheck makes Watch check the bucket now.
-func (b *Bucket) Recheck() { wakeup.Notify(b.changed) }
+// Recheck makes Watch check the bucket now, and the next search list its period again.
+func (b *Bucket) Recheck() {
+	if open := b.open(); open != nil {
+		open.outlines.setSurveyed(time.Time{})
+		open.snapshots.dropAll()
+	}
+	wakeup.Notify(b.changed)
+}
 
 func (b *Bucket) open() *openBucket {
 	if b == nil {
@@ -90,7 +110,7 @@ func (b *Bucket) open() *openBucket {
 	return b.current.Load()
 }
 
-// Reader returns the reader for the present settings, or nil if there is no bucket.
+// Reader returns the reader for the present settings, or nil if there is no bucket. It caches nothing.
 func (b *Bucket) Reader() *alertbucket.Bucket {
 	if open := b.open(); open != nil {
 		return open.Bucket
@@ -98,75 +118,94 @@ func (b *Bucket) Reader() *alertbucket.Bucket {
 	return nil
 }
 
-// Watch keeps the overview current until ctx ends, and reports keys that can't read. It does nothing
-// unless mayLead reports that the node is the master or can become it.
-func (b *Bucket) Watch(ctx context.Context, mayLead func() bool, health *status.Board) {
-	var pause time.Duration
-	for wakeup.WaitUntil(ctx, b.changed, time.After(pause)) {
-		wakeup.Clear(b.changed)
-		var err error
-		pause = overviewTime
-		if open := b.open(); open != nil && mayLead() {
-			pause, err = open.check(ctx)
-		} else if open != nil {
-			pause = time.Minute
+// Watch keeps the outlines current until ctx ends, saves them in home, and reports keys that can't read.
+// It does nothing unless mayLead reports that the node is the master or can become it.
+func (b *Bucket) Watch(ctx context.Context, home confine.Dir, mayLead func() bool, health *status.Board, log *slog.Logger) {
+	due := time.NewTimer(0)
+	defer due.Stop()
+	for {
+		isDue := true
+		select {
+		case <-ctx.Done():
+			return
+		case <-b.noted:
+			isDue = false
+		case <-b.changed:
+		case <-due.C:
+			wakeup.Clear(b.changed)
 		}
-		if err == nil {
+
+		open := b.open()
+		if open == nil || !mayLead() {
 			health.Clear(bucketUnreadable)
-		} else if ctx.Err() == nil {
-			health.Raise(bucketUnreadable, "This node can't search the bucket, which a master needs to do: "+err.Error()+".",
-				objectstore.Remedy(err)+" A master's keys need the rights to list and to read all objects; see docs/bucket.md.")
+			if open != nil { // it may become a standby
+				due.Reset(time.Minute)
+			}
+			continue
+		}
+		if isDue || open.outlineStale(ctx) != nil {
+			due.Reset(open.checkAndReport(ctx, health))
+		}
+		if err := open.saveOutlines(home); err != nil {
+			log.Debug("Can't save the outlines of the bucket; the next start may have to read them again.", "error", err)
 		}
 	}
 }
 
-// overview tells a search whether the bucket may have alerts of which the cluster knows nothing, such
-// as those of an earlier cluster.
-type overview struct {
-	Folders []folderOutline `json:"folders,omitempty"`
-	Failure string          `json:"failure,omitempty"` // set only if the bucket has never been read
+// checkAndReport is like check, but raises or clears bucketUnreadable.
+func (b *openBucket) checkAndReport(ctx context.Context, health *status.Board) (pause time.Duration) {
+	pause, err := b.check(ctx)
+	if err == nil {
+		health.Clear(bucketUnreadable)
+	} else if ctx.Err() == nil {
+		health.Raise(bucketUnreadable, "This node can't search the bucket, which a master needs to do: "+err.Error()+".",
+			objectstore.Remedy(err)+" A master's keys need the rights to list and to read all objects; see docs/bucket.md.")
+	}
+	return pause
 }
 
-// folderOutline is the period that one folder covers, in milliseconds.
-type folderOutline struct {
-	Node     string           `json:"node"`
-	Archives bool             `json:"archives,omitempty"`
-	Oldest   int64            `json:"oldest"`
-	Newest   map[uint64]int64 `json:"newest"` // for the node's last two disks
-}
-
-// check renews the overview, and returns when to do so again.
+// check surveys the bucket, frees what searches no longer use, and returns when to do so again.
 func (b *openBucket) check(ctx context.Context) (pause time.Duration, _ error) {
-	nodes, err := b.nodes(ctx)
+	b.loadOutlines()
+	b.snapshots.dropExpired(b.now())
+	b.Trim(time.Now().Add(-surveyTime))
+
 	isTried := false
+	err := withinContactTime(ctx, b.CheckListing)
 	if err == nil {
 		isTried, err = b.CheckReading(ctx, alertbucket.Folder{Node: b.settings.Node})
 	}
 	if err == nil {
-		err = b.renewOverview(ctx, nodes)
+		err = b.exclusively(ctx, b.survey)
 	}
-	if old := b.overview.Load(); err != nil && (old == nil || old.Failure != "") {
-		b.overview.Store(&overview{Failure: cantReadBucket(err)})
+	switch old := b.failure.Load(); {
+	case err == nil:
+		b.failure.Store(new(""))
+	case old == nil || *old != "":
+		b.failure.Store(new(cantReadBucket(err)))
 	}
+
 	switch {
 	case err != nil:
 		return min(retryTime, b.settings.Interval), err
 	case !isTried: // this node is about to add its first object
-		return min(time.Since(b.opened)+time.Second, overviewTime), nil
+		return min(time.Since(b.opened)+time.Second, surveyTime), nil
 	}
-	return overviewTime, nil
+	return surveyTime, nil
 }
 
-// nodes is like Nodes, but gives up early if the bucket hangs.
-func (b *openBucket) nodes(ctx context.Context) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, contactTime)
+// withinContactTime calls ask, but gives up early if the bucket hangs.
+func withinContactTime(ctx context.Context, ask func(context.Context) error) error {
+	limited, cancel := context.WithTimeout(ctx, contactTime)
 	defer cancel()
-	nodes, err := b.Nodes(ctx)
-	if err != nil && ctx.Err() != nil {
-		return nil, fmt.Errorf("it doesn't answer within %s", contactTime)
+	err := ask(limited)
+	if err != nil && limited.Err() != nil && ctx.Err() == nil {
+		return errNoContact
 	}
-	return nodes, err
+	return err
 }
+
+var errNoContact = fmt.Errorf("it doesn't answer within %s", contactTime)
 
 // errHiddenCause replaces the bucket's errors for a user who may read only some agents. They name the
 // store and its objects.
@@ -181,66 +220,3 @@ func bucketErrorFor(visible func(agent.ID) bool, err error) error {
 }
 
 func cantReadBucket(err error) string { return "The bucket can’t be read: " + err.Error() + "." }
-
-func (b *openBucket) renewOverview(ctx context.Context, nodes []string) error {
-	folders := make([]folderOutline, 2*len(nodes))
-	reading, ctx := errgroup.WithContext(ctx)
-	reading.SetLimit(foldersAtOnce)
-	for i := range folders {
-		reading.Go(func() error {
-			o := &folders[i]
-			o.Node = nodes[i/2]
-			o.Archives = i%2 == 1
-			err := b.outline(ctx, o)
-			if alertbucket.IsOutage(err) {
-				return err
-			} else if err != nil { // so that searches report it
-				o.Newest = map[uint64]int64{unknownDisk: math.MaxInt64}
-			}
-			return ctx.Err()
-		})
-	}
-	if err := reading.Wait(); err != nil {
-		return err
-	}
-	used := slices.DeleteFunc(folders, func(o folderOutline) bool { return o.Newest == nil })
-	b.overview.Store(&overview{Folders: used})
-	return nil
-}
-
-// unknownDisk differs from the disk of every node.
-const unknownDisk = math.MaxUint64
-
-// outline fills in the times of a folder. o.Newest stays nil if the folder is empty.
-func (b *openBucket) outline(ctx context.Context, o *folderOutline) error {
-	f := alertbucket.Folder{Node: o.Node, Archives: o.Archives}
-	days, err := b.Days(ctx, f)
-	if err != nil || len(days) == 0 {
-		return err
-	}
-	lives, err := b.Lives(ctx, f)
-	if err != nil {
-		return err
-	}
-	o.Oldest, _ = b.Oldest(ctx, f, days[0]) // 0 if that day is archived
-	o.Newest = map[uint64]int64{}
-	endings := lives.Endings()
-	if len(endings) == 0 {
-		o.Newest[unknownDisk] = endOfDays(days)
-	}
-	for _, e := range endings[max(len(endings)-2, 0):] {
-		o.Newest[e.Disk] = cmp.Or(e.Stopped, b.latestOf(e, days))
-	}
-	return nil
-}
-
-// endOfDays returns a time after the last of some days, in any time zone.
-func endOfDays(days []int) int64 { return midnightOf(days[len(days)-1]).Add(2 * day).UnixMilli() }
-
-// latestOf returns the time up to which a disk without a clean stop can matter to a search.
-func (b *openBucket) latestOf(e alertbucket.Ending, days []int) int64 {
-	if e.IsLast() {
-		return max(endOfDays(days), bucketout.FirstUse(b.settings.Dir).UnixMilli())
-	}
-	return e.Until
-}

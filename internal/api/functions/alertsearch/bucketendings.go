@@ -14,14 +14,11 @@ import (
 
 // checkEndings accounts for the time after the last upload from each of the node's disks.
 func (s *bucketScan) checkEndings(ctx context.Context, f *bucketFolder) error {
-	lives, err := s.bucket.Lives(ctx, f.Folder)
-	if err != nil {
-		return err
-	}
 	started, isAbsent := s.request.Bucket.Absent[f.Node]
 	held := s.request.Bucket.Held[f.Node]
-	for _, e := range lives.Endings() {
+	for _, e := range f.snapshot.endings {
 		f.links = append(f.links, e.Last)
+		var err error
 		switch {
 		case e.IsLast() && isAbsent:
 			err = s.checkAbsent(ctx, f, e, started)
@@ -41,7 +38,7 @@ func (s *bucketScan) checkAbsent(ctx context.Context, f *bucketFolder, e alertbu
 		f.Replaces = true
 		return nil
 	}
-	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
+	reach, err := f.snapshot.Reach(ctx, f.Folder, f.days, e.Until)
 	f.Replaces = err == nil && reach.Settled > 0
 	if s.asked.Last > reach.Settled {
 		f.Settled = reach.Settled
@@ -56,7 +53,7 @@ func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbu
 	if len(f.days) == 0 || s.asked.First > s.bucket.latestOf(e, f.days) {
 		return nil
 	}
-	reach, err := s.bucket.Reach(ctx, f.Folder, f.days, e.Until)
+	reach, err := f.snapshot.Reach(ctx, f.Folder, f.days, e.Until)
 	tail := s.bucket.tailOf(e, reach, f.days)
 	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
 	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
@@ -122,7 +119,7 @@ func (s *bucketScan) checkLoss(ctx context.Context, f *bucketFolder, l Loss) {
 			Until:  l.Until.UnixMilli(),
 			Last:   alertindex.Landmark{Time: l.Newest.UnixMilli()},
 		}
-		saved, err := s.bucket.Saved(ctx, lost)
+		saved, err := f.snapshot.Saved(ctx, lost)
 		s.check(f, err)
 		if saved >= lost.Until {
 			return

@@ -16,6 +16,9 @@ import (
 // maxSupplied bounds coverage.Supplied, which becomes clauses for the indexer.
 const maxSupplied = 16
 
+// lateDays is how much older than its file's date a record may be; see alertindex.DaysAround.
+const lateDays = 3
+
 const maxHoles = 4 // of one folder; further ones are joined
 
 // bucketDay is one day of a folder.
@@ -38,24 +41,24 @@ type storedFile struct {
 
 // listDay lists the objects of a day.
 func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
-	objects, err := s.bucket.Objects(ctx, d.folder.Folder, d.date)
+	objects, err := d.folder.snapshot.Objects(ctx, d.folder.Folder, d.date)
 	s.check(d.folder, err)
 	d.objects = objects
 	isEmptied := len(objects) == 0 && err == nil // some stores keep an emptied folder
 	if isEmptied && !slices.Contains(s.heldDays(d.folder), d.date) {
+		s.bucket.snapshots.doubt(d.folder.snapshot)
 		s.reportHole(d.folder, periodOfDays(d.date, d.date))
 	}
 }
 
 // openDay reads the indexes of a day, unless the nodes have searched all its records.
 func (s *bucketScan) openDay(ctx context.Context, d *bucketDay) {
-	const lateDays = 3 // how much older than its file's date a record may be; see alertindex.DaysAround
 	earliest := midnightOf(d.date).AddDate(0, 0, -lateDays).UnixMilli()
 	hasUnsearched := func(o alertbucket.Object) bool { return !s.holders.partOf(o.Batch).has(o.To-1, earliest) }
 	if !slices.ContainsFunc(d.objects, hasUnsearched) {
 		return
 	}
-	indexes, err := s.bucket.Open(ctx, d.objects)
+	indexes, err := d.folder.snapshot.Open(ctx, d.objects)
 	isEarlier := periodOfDays(d.date, d.date).Last < s.asked.First
 	if err != nil && (!isEarlier || objectstore.CauseOf(err) != objectstore.Archived) {
 		s.check(d.folder, err)
@@ -242,7 +245,7 @@ func (s *bucketScan) skipExpiring(ctx context.Context, f *bucketFolder) {
 	if !s.filter.since.IsZero() || len(f.days) < 2 || slices.ContainsFunc(s.heldDays(f), isAsOld) {
 		return
 	}
-	hasBeginning, err := s.bucket.HasBeginning(ctx, f.Folder, f.days[0])
+	hasBeginning, err := f.snapshot.HasBeginning(ctx, f.Folder, f.days[0])
 	if err == nil && !hasBeginning { // reading the day reports an error
 		f.Expiring = f.days[0]
 		f.days = f.days[1:]

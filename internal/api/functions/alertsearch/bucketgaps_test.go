@@ -39,16 +39,19 @@ func TestBucket_SaysWhatItLacks(t *testing.T) {
 			pieces, summary := w.keys(".json.gz"), w.keys(".index.gz")[0]
 			if !c.hasSummary {
 				w.server.Put(summary, []byte("damaged"))
+				w.pass(time.Hour)
 				w.want("a b c d e f")
 				w.server.Delete(summary)
 			}
 			for _, i := range c.deleted {
 				w.server.Archive(pieces[i])
 			}
+			w.pass(time.Hour)
 			w.want(c.want, unreadable)
 			for _, i := range c.deleted {
 				w.server.Delete(pieces[i])
 			}
+			w.pass(time.Hour)
 			w.want(c.want, c.gap)
 			wantGaps(t, w.ask(admin, Query{Since: "30h", Count: true}))
 		})
@@ -80,6 +83,7 @@ func TestBucket_AMissingFileHidesNoEarlierHole(t *testing.T) {
 		}
 		wantGaps(t, w.ask(admin, q))
 		w.server.Delete(w.keys(".json.gz")[1])
+		w.pass(time.Hour)
 		wantGaps(t, w.ask(admin, q), "The bucket lacks")
 	})
 	t.Run("the days before a first file", func(t *testing.T) {
@@ -134,6 +138,7 @@ func TestBucket_AllBeginsAfterAnExpiringDay(t *testing.T) {
 	w.stop(n)
 	wantNames(t, w.ask(admin, Query{Rows: 5}), "c b a")
 	w.server.Delete(w.keys(".json.gz")[0])
+	w.pass(time.Hour)
 	r := w.ask(admin, Query{Rows: 5, Count: true})
 	wantNames(t, r, "c")
 	wantGaps(t, r)
@@ -165,6 +170,7 @@ func TestBucket_SharesAPeriodWithTheIndexer(t *testing.T) {
 
 	n.raise(daysAgo(0), testAlert{name: "unsettled", age: -time.Minute})
 	w.upload(n, 0)
+	w.pass(time.Minute)
 	wantGaps(t, w.ask(admin, q), "still uploading")
 }
 
@@ -217,6 +223,7 @@ func TestBucket_HidesItsErrorsFromLimitedUsers(t *testing.T) {
 	}
 
 	w.server.Archive(w.keys(".json.gz")[0])
+	w.pass(time.Hour)
 	wantHiddenCause("an archived object")
 	w.server.Set(mocks3.Faults{ClockSkew: time.Hour})
 	wantHiddenCause("an outage")

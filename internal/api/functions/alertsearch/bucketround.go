@@ -43,12 +43,12 @@ func (s *Saved) acceptsArchives(l Loss) bool {
 }
 
 // roster returns the bucket's part of a roster, or nil if there is no bucket.
-func (b *Bucket) roster() *bucketRoster {
+func (b *Bucket) roster(members []Node) *bucketRoster {
 	open := b.open()
 	if open == nil {
 		return nil
 	}
-	return &bucketRoster{Reader: open.settings.Node, Overview: open.overview.Load()}
+	return &bucketRoster{Reader: open.settings.Node, Overview: open.overview(members)}
 }
 
 func (b *bucketRoster) reader() Node { return Node{Name: b.Reader, Connected: true, Testudo: true} }
@@ -126,26 +126,24 @@ func (r *round) needingBucket() (nodes []string) {
 	for _, l := range r.Lost {
 		nodes = append(nodes, l.Node)
 	}
+	named := map[string]bool{}
 	for _, o := range known.Folders {
+		named[o.Node] = true
 		if o.Archives == r.Archives && isBefore(time.UnixMilli(o.Oldest), until) && o.exceeds(replies[o.Node], since) {
 			nodes = append(nodes, o.Node)
 		}
 	}
 
 	query, _ := alertquery.Parse(r.Text)
+	mayNameOther := false
+	query.Conditions(func(e *alertquery.Expr) {
+		mayNameOther = mayNameOther || e.Op == alertquery.OnNode && !named[e.Parts[0]]
+	})
 	sort.Strings(nodes)
-	return slices.DeleteFunc(slices.Compact(nodes), func(node string) bool { return !mayMatchOn(query, node) })
-}
-
-// exceeds reports whether a folder has records from since on that its node can't have. found is zero
-// unless the node has answered.
-func (o *folderOutline) exceeds(found reply, since time.Time) bool {
-	for disk, newest := range o.Newest {
-		if disk != found.Disk && since.UnixMilli() <= newest {
-			return true
-		}
-	}
-	return o.Oldest < found.Oldest.UnixMilli() && since.Before(found.Oldest)
+	return slices.DeleteFunc(slices.Compact(nodes), func(node string) bool {
+		isMeant := node == OtherNodes && mayNameOther
+		return !isMeant && !mayMatchOn(query, node)
+	})
 }
 
 // addBucket asks the bucket, once the nodes are done and if their answers may lack something.

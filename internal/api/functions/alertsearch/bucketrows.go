@@ -82,17 +82,31 @@ type place struct {
 	Folder string `json:"folder,omitempty"` // if set, the alert is in the bucket, and is of this node
 }
 
+func (at place) folder() alertbucket.Folder {
+	return alertbucket.Folder{Node: at.Folder, Archives: at.Archive}
+}
+
 // eachInBucket calls found with the lines that the bucket has at a place, until it returns true. A
 // position without a run, from the time when a node had the file, can fit several. The latest comes first.
 func (s *Store) eachInBucket(ctx context.Context, at place, found func(line []byte) bool) error {
-	const maxCandidates = 16
 	b := s.cfg.Bucket.open()
 	if b == nil {
 		return nil
 	}
-	objects, err := b.Objects(ctx, alertbucket.Folder{Node: at.Folder, Archives: at.Archive}, at.Day)
+	if recent := b.snapshots.unexpired(at.folder(), b.now()); recent != nil { // an open page asks again and again
+		if isFound, _ := eachAt(ctx, recent.Bucket, at, found); isFound {
+			return nil
+		}
+	}
+	_, err := eachAt(ctx, b.Bucket, at, found)
+	return err
+}
+
+func eachAt(ctx context.Context, b *alertbucket.Bucket, at place, found func(line []byte) bool) (isFound bool, _ error) {
+	const maxCandidates = 16
+	objects, err := b.Objects(ctx, at.folder(), at.Day)
 	if err != nil {
-		return err
+		return false, err
 	}
 	objects = slices.DeleteFunc(objects, func(o alertbucket.Object) bool {
 		isOfFile := o.File == at.file() && (at.Run == 0 || o.Run == at.Run)
@@ -107,8 +121,8 @@ func (s *Store) eachInBucket(ctx context.Context, at place, found func(line []by
 		}
 		text, err := block.Text(ctx)
 		if err != nil || found(lineFrom(text, at.Offset-block.Start)) {
-			return err
+			return err == nil, err
 		}
 	}
-	return openErr
+	return false, openErr
 }

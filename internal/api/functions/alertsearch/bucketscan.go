@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/objectstore"
 )
 
 const (
@@ -44,13 +45,16 @@ type bucketScan struct {
 	oldest  time.Time
 	abort   context.CancelCauseFunc
 	failure error
+
+	hasContact atomic.Bool // the bucket has answered a request of this scan
 }
 
 // bucketFolder is one node's part of a bucketScan.
 type bucketFolder struct {
 	alertbucket.Folder
-	days []int
-	read map[int]*bucketDay
+	snapshot *snapshot
+	days     []int
+	read     map[int]*bucketDay
 	coverage
 	problems problems
 	mu       sync.Mutex // guards Holes while days are listed
@@ -100,7 +104,7 @@ func inParallel[T any](list []T, limit int, do func(T)) {
 
 // check reports an error about a folder. An outage ends the scan.
 func (s *bucketScan) check(f *bucketFolder, err error) {
-	if alertbucket.IsOutage(err) {
+	if alertbucket.IsOutage(err) || errors.Is(err, errNoContact) {
 		s.abort(err)
 	} else if err != nil {
 		s.reportUnreadable(f, err)
@@ -108,36 +112,10 @@ func (s *bucketScan) check(f *bucketFolder, err error) {
 }
 
 func (s *bucketScan) reportUnreadable(f *bucketFolder, err error) {
+	if errors.Is(err, objectstore.ErrNotFound) {
+		s.bucket.snapshots.doubt(f.snapshot)
+	}
 	f.problems.report("Some of its %s in the bucket can’t be read: %v.", f.Kind(), bucketErrorFor(s.filter.visible, err))
-}
-
-func (s *bucketScan) findFolders(ctx context.Context) error {
-	if s.bucket == nil {
-		return errors.New("it was removed from the settings")
-	}
-	nodes, err := s.bucket.nodes(ctx)
-	if err != nil {
-		return err
-	}
-	for _, node := range nodes {
-		held, hasAnswered := s.request.Bucket.Held[node]
-		if (held != nil || !hasAnswered) && mayMatchOn(s.filter.query, node) {
-			folder := alertbucket.Folder{Node: node, Archives: s.request.Archives}
-			s.folders = append(s.folders, &bucketFolder{Folder: folder, read: map[int]*bucketDay{}, supplied: map[int64]period{}})
-		}
-	}
-	inParallel(s.folders, foldersAtOnce, func(f *bucketFolder) {
-		days, err := s.bucket.Days(ctx, f.Folder)
-		f.days = days
-		s.check(f, err)
-		s.skipExpiring(ctx, f)
-	})
-	for _, f := range s.folders {
-		if len(f.days) > 0 && isBefore(midnightOf(f.days[0]), s.oldest) && !slices.Contains(s.heldDays(f), f.days[0]) {
-			s.oldest = midnightOf(f.days[0]).UTC()
-		}
-	}
-	return nil
 }
 
 // isLongGone reports whether a folder is of a former node, and ends before the period.

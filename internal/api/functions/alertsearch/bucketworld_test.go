@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -25,12 +26,13 @@ import (
 // bucketWorld is a world with a bucket. Only its first node has keys that can read.
 type bucketWorld struct {
 	*world
-	t         *testing.T
+	t         testing.TB
+	ahead     atomic.Int64 // see now
 	server    *storetest.MockServer
 	uploaders map[*testNode]*bucketout.Uploader
 }
 
-func withBucket(t *testing.T, plain *world) *bucketWorld {
+func withBucket(t testing.TB, plain *world) *bucketWorld {
 	w := &bucketWorld{world: plain, t: t, server: storetest.Mock(t), uploaders: map[*testNode]*bucketout.Uploader{}}
 	for i, n := range w.nodes {
 		set := bucketout.Settings{Store: w.server.Config("prod"), Dir: n.cfg.Home, Node: n.Name, Interval: time.Minute}
@@ -43,6 +45,7 @@ func withBucket(t *testing.T, plain *world) *bucketWorld {
 		w.start(n)
 	}
 	w.cfg.Bucket = w.nodes[0].cfg.Bucket
+	w.cfg.Bucket.open().now = w.now
 	w.saved = new(Saved)
 	t.Cleanup(func() {
 		if keys := w.server.Rewritten(); len(keys) > 0 {
@@ -126,7 +129,62 @@ func (w *bucketWorld) want(ids string, gaps ...string) *Result {
 	return r
 }
 
+// note tells the bucket the members, as the master does every few seconds.
+func (w *bucketWorld) note() {
+	nodes := map[string]int64{}
+	for _, l := range w.losses {
+		nodes[l.Node] = l.Until.UnixMilli()
+	}
+	for _, n := range w.nodes {
+		nodes[n.Name] = IsMember
+	}
+	w.cfg.Bucket.NoteNodes(nodes)
+}
+
+func (w *bucketWorld) ask(who User, q Query) *Result {
+	w.t.Helper()
+	w.note()
+	return w.world.ask(who, q)
+}
+
+func (w *bucketWorld) now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
+
+// pass lets time pass for the outlines and snapshots of the master.
+func (w *bucketWorld) pass(d time.Duration) {
+	for ; d > 0; d -= saveTime {
+		w.ahead.Add(int64(min(d, saveTime)))
+		w.note()
+	}
+}
+
+// restart gives the master's Bucket the memory of a new process.
+func (w *bucketWorld) restart() {
+	set := w.cfg.Bucket.open().settings
+	check.Must(w.t, w.cfg.Bucket.Close(), w.cfg.Bucket.Use(set))
+	w.cfg.Bucket.open().now = w.now
+}
+
+func (w *bucketWorld) save() {
+	open := w.cfg.Bucket.open()
+	home, err := confine.Open(open.settings.Dir)
+	check.Must(w.t, err)
+	defer home.Close()
+	check.Must(w.t, open.saveOutlines(home))
+}
+
+// count returns the requests that do causes.
+func (w *bucketWorld) count(do func()) requests {
+	before := w.server.Counts()
+	do()
+	after := w.server.Counts()
+	return requests{after.Lists - before.Lists, after.Reads - before.Reads}
+}
+
+type requests struct{ Lists, Reads int64 }
+
 func (w *bucketWorld) survey() {
+	w.cfg.Bucket.open().loadOutlines()
+	w.note()
 	_, err := w.cfg.Bucket.open().check(w.t.Context())
 	check.Must(w.t, err)
 }

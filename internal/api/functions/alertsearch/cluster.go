@@ -274,12 +274,11 @@ const errDisconnected = sentence("It isn’t connected to the master.")
 // listNodes returns the nodes of the cluster. If the master can't list them, it returns
 // only this node, and the reason.
 func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
-	alone := roster{Nodes: []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}, Bucket: c.cfg.Bucket.roster()}
 	if c.cfg.Alone {
-		return alone, sentence("The distributed API is turned off on this node. Search on each node.")
+		return c.alone(), sentence("The distributed API is turned off on this node. Search on each node.")
 	}
 	if c.cfg.WazuhMaster != nil && c.cfg.WazuhMaster() {
-		return alone, sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
+		return c.alone(), sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
 	}
 	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) (roster, error) {
 		r := &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster}
@@ -290,9 +289,15 @@ func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
 		return known, err
 	})
 	if err != nil && !errors.Is(err, errProvisional) {
-		return alone, sentence("The master doesn’t pass on requests. " + err.Error())
+		return c.alone(), sentence("The master doesn’t pass on requests. " + err.Error())
 	}
 	return nodes, nil
+}
+
+// alone returns a roster that has only this node.
+func (c *Cluster) alone() roster {
+	self := []Node{{Name: c.cfg.Node, Connected: true, Testudo: true}}
+	return roster{Nodes: self, Bucket: c.cfg.Bucket.roster(self)}
 }
 
 // ask calls a function with one argument on one node.

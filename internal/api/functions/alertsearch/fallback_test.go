@@ -58,7 +58,7 @@ func worldWithDeadNode(t *testing.T) *world {
 	return w
 }
 
-func wantGaps(t *testing.T, r *Result, want ...string) {
+func wantGaps(t testing.TB, r *Result, want ...string) {
 	t.Helper()
 	for i := range max(len(want), len(r.Gaps)) {
 		if len(want) != len(r.Gaps) || !strings.Contains(r.Gaps[i].Node+": "+r.Gaps[i].Reason, want[i]) {

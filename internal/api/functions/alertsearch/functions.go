@@ -25,6 +25,8 @@ type Node struct {
 	Name      string `json:"name"`
 	Connected bool   `json:"connected"`
 	Testudo   bool   `json:"testudo"` // false for a Wazuh node
+
+	NeedsAllNames bool `json:"-"` // it runs Testudo 0.4, which lacks FeatureOtherNodes
 }
 
 type requestArgs[T any] struct {
@@ -111,10 +113,11 @@ func (f Functions) nodes(ctx context.Context, _ *dapi.Call, _ struct{}) (result.
 	if f.Nodes == nil {
 		return nil, errcode.New(errcode.Unspecified, "only the master knows the nodes")
 	}
-	r := roster{Nodes: f.Nodes(), Bucket: f.Store.cfg.Bucket.roster()}
+	r := roster{Nodes: f.Nodes()}
 	if f.Coverage != nil {
 		r.Coverage = f.Coverage(ctx)
 	}
+	r.Bucket = f.Store.cfg.Bucket.roster(r.Nodes)
 	if f.Saved != nil && r.Bucket != nil {
 		r.Bucket.Saved = f.Saved(ctx)
 	}
