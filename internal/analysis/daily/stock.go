@@ -56,11 +56,12 @@ func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
 		l.isLate = true
 	}
 	for _, d := range days {
-		if d.date.Before(end) {
+		switch {
+		case d.date.Before(end):
 			l.past = append(l.past, d)
-		} else if d.date.Equal(end) && w.OwnsFiles {
+		case d.date.Equal(end) && w.OwnsFiles:
 			w.findOpen(l, d)
-		} else if d.date.Sub(today) > oneDay {
+		case d.date.Sub(today) > oneDay:
 			l.ahead = append(l.ahead, d)
 		}
 	}
