@@ -243,6 +243,7 @@ func newLabels(b *base, cfg *config.Config, db *database) *agentlabels.LabelCach
 	set := &cfg.Analysis
 	o := agentlabels.LabelOptions{MaxAge: set.Options.LabelCacheAge, ShowHidden: set.Options.ShowHiddenLabels, Log: b.log.With(logging.Tag("Analysis"))}
 	o.Groups = cfg.Indexer.SuffixFrom == config.SuffixFromGroup
+	o.LastGroups = db.resolver(b).LastGroups
 	if db.store != nil {
 		o.Epoch = db.store.LabelsEpoch
 	}

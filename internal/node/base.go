@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/agents/enrol/keystore"
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/agents/vulnerability/finding"
@@ -41,6 +42,7 @@ type base struct {
 	notifier  *filewatch.Notifier // nil if files are only polled
 	keys      *keytable.Table
 	holders   *keystore.Holders
+	removed   *removedagents.Table
 	identity  *identity.Holder
 	log       *slog.Logger
 	metrics   *status.Registry

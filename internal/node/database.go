@@ -171,6 +171,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Master:      b.isMaster.Load(),
 		Node:        cfg.Cluster.NodeName,
 		Release:     b.releases.stored,
+		Removed:     b.removed,
 		AllowWrites: set.SQLWrites,
 		QueryTime:   set.QueryTime,
 		Backups:     agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},

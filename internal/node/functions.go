@@ -88,7 +88,7 @@ func newFunctions(
 	commands := remotectl.New(b.current, answer, b.options.Doctor)
 	s.parts = append(s.parts, commands)
 	s.run("remote commands", commands.Run)
-	s.addAlertStore(b, agents, state.analyser)
+	s.addAlertStore(b, db, agents, state.analyser)
 	if set := cfg.Testudo.Executor; set.Program != "" { // docs/internals/executor.md
 		pool := executor.New(executor.Config{
 			Program: set.Program, Home: cfg.Home, Processes: set.Processes, IdleTime: set.IdleTime,

@@ -39,12 +39,13 @@ func newHTTPAPI(
 	s, cfg := &httpAPI{service: service{stage: stageHTTP}}, b.cfg
 	calls, name := tokens.Watch(roles), cfg.Cluster.NodeName
 	alerts := alertsearch.NewCluster(alertsearch.ClusterConfig{
-		Node:        name,
-		Calls:       calls,
-		Alone:       !cfg.DistributedAPI && !b.isAlone(),
-		WazuhMaster: roles.masterIsWazuh,
-		Indexer:     searches.indexed,
-		Bucket:      searches.bucket,
+		HasRemovedAgents: b.removed.HasAgents,
+		Node:             name,
+		Calls:            calls,
+		Alone:            !cfg.DistributedAPI && !b.isAlone(),
+		WazuhMaster:      roles.masterIsWazuh,
+		Indexer:          searches.indexed,
+		Bucket:           searches.bucket,
 	})
 	s.alerts = searchapi.New(alerts)
 	if !audit.allowsAPI {

@@ -18,7 +18,7 @@ func (s *roleRunner) masterInbox(_ context.Context, r *role) (rolePart, error) {
 		Home:     s.home,
 		Tables:   r.tables,
 		Visible:  f.alerts.VisibleTo,
-		IsFormer: s.holders.IsFormer,
+		IsFormer: s.db.resolver(s.base).IsFormer,
 		Log:      s.taskLog("Inbox"),
 		HasDay:   func(node string, day int) bool { return r.master.coverage.HasDay(node, day) },
 		RetentionDays: func() int {

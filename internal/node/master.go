@@ -52,6 +52,7 @@ var masterParts = []partBuilder{
 	// Agents.
 	(*roleRunner).masterEnrolment,
 	(*roleRunner).masterAgentStates,
+	(*roleRunner).masterRemovedAgents,
 	(*roleRunner).masterDataMoves,
 	(*roleRunner).masterHosts,
 	(*roleRunner).masterDaemons,

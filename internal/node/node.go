@@ -190,6 +190,7 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	n.add(newClock(b))
 	b.accepted = newAccepted(b, &n.roles)
 	n.add(newOwnTables(b))
+	n.add(newRemovedAgents(ctx, b))
 	return nil
 }
 

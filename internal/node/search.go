@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"testudo/internal/agents/groups"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
@@ -38,7 +39,7 @@ func descriptionOf(set *ruleset.Ruleset, id int) string {
 
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
-func (s *apiFunctions) addAlertStore(b *base, agents alertsearch.Agents, analysis func() *analyser.Service) {
+func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.Agents, analysis func() *analyser.Service) {
 	analyses := b.plan.Embeds(config.AnalysisService)
 	pacer := &b.pacer
 	if analyses {
@@ -47,13 +48,15 @@ func (s *apiFunctions) addAlertStore(b *base, agents alertsearch.Agents, analysi
 	s.bucket = alertsearch.NewBucket()
 	s.onClose(s.bucket.Close)
 	s.alerts = alertsearch.NewStore(alertsearch.StoreConfig{
-		Home:     b.cfg.Home,
-		Node:     b.cfg.Cluster.NodeName,
-		Agents:   agents,
-		Pacer:    pacer,
-		Bucket:   s.bucket,
-		Clock:    b.clock,
-		IsFormer: b.holders.IsFormer,
+		Home:       b.cfg.Home,
+		Node:       b.cfg.Cluster.NodeName,
+		Agents:     agents,
+		Pacer:      pacer,
+		Bucket:     s.bucket,
+		Clock:      b.clock,
+		IsFormer:   db.resolver(b).IsFormer,
+		Removed:    db.resolver(b),
+		GroupNames: func() ([]string, error) { return groups.List(b.home) },
 		IsOff: func(archives bool) bool {
 			a := &b.current().Analysis
 			return analyses && (archives && !a.JSONArchives || !archives && !a.JSONAlerts)

@@ -47,6 +47,7 @@ var workerParts = []partBuilder{
 	(*roleRunner).workerEnrolment,
 	(*roleRunner).workerUsedIDs,
 	(*roleRunner).workerAgentStates,
+	(*roleRunner).workerRemovedAgents,
 	(*roleRunner).workerDataMoves,
 	(*roleRunner).workerHosts,
 	(*roleRunner).workerDrops,

@@ -149,10 +149,14 @@ func (p *alertPage) Country() *link {
 	return &link{cmp.Or(name, code), p.List.Filter.With("query", alertquery.Term("country", code))}
 }
 
-// AgentPath returns the URL of the alert's agent or device.
+// AgentPath returns the URL of the alert's agent or device. A removed agent has no view, so that
+// URL lists its alerts.
 func (p *alertPage) AgentPath() string {
 	if device := p.values[alertquery.AgentDevice]; len(device) > 0 {
 		return sourcesPath(device[0])
+	}
+	if p.Alert.IsRemoved {
+		return p.List.Filter.With("query", alertquery.Term(alertquery.AgentName, p.Alert.AgentName))
 	}
 	return agentPath(p.Alert.Agent)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/agents/monitor"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/functions/inbox"
@@ -33,6 +34,7 @@ func All() ledger.Declarations {
 		agentrecord.KeysTable,
 		agentrecord.GroupsTable,
 		agentrecord.MembersTable,
+		removedagents.State,
 		filesync.Table,
 		settings.Table,
 		userdb.Table,

@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"testudo/api/client"
-	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/analysis/spool"
-	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/feature/alertcoverage"
@@ -102,8 +100,11 @@ func RefusalStatus(err error) int {
 
 // homeStore returns a store that reads the files of a home. It writes nothing.
 func homeStore(dir string, cfg *config.Config, bucket *alertsearch.Bucket) *alertsearch.Store {
+	agents := &homeAgents{dir: dir}
 	return alertsearch.NewStore(alertsearch.StoreConfig{
-		Home: dir, Node: cfg.Cluster.NodeName, Agents: homeAgents(dir), Bucket: bucket,
+		Home: dir, Node: cfg.Cluster.NodeName, Bucket: bucket,
+		Agents: agents, Removed: agents, IsFormer: agents.isFormer,
+		GroupNames: func() ([]string, error) { return agentadmin.GroupNames(dir), nil },
 		IsOff: func(archives bool) bool {
 			if archives {
 				return !cfg.Analysis.JSONArchives
@@ -115,32 +116,4 @@ func homeStore(dir string, cfg *config.Config, bucket *alertsearch.Bucket) *aler
 		},
 		RetentionDays: func(archives bool) int { return retentiondelay.DaysInForce(cfg, archives) },
 	})
-}
-
-// homeAgents implements alertsearch.Agents with the database of a home, for a user who may read
-// all agents.
-type homeAgents string
-
-// Visible implements alertsearch.Agents.
-func (dir homeAgents) Visible(ctx context.Context, _ rbac.Permissions, group string) (func(agent.ID) bool, error) {
-	if group == "" {
-		return nil, nil
-	}
-	reader, err := agentadmin.OpenDatabase(ctx, string(dir))
-	if err != nil {
-		return nil, err
-	}
-	defer reader.Close()
-	members := map[agent.ID]bool{}
-	_, err = reader.List(ctx, agentreader.Filter{Group: group}, func(a agentreader.Agent) error {
-		id, err := agent.ParseID(a.ID)
-		members[id] = true
-		return err
-	})
-	return func(id agent.ID) bool { return members[id] }, err
-}
-
-// GroupsOf implements alertsearch.Agents. It looks nothing up, because no command shows groups.
-func (homeAgents) GroupsOf(context.Context, []agent.ID) (map[agent.ID][]string, error) {
-	return nil, nil
 }

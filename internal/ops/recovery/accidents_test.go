@@ -17,6 +17,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
@@ -55,6 +56,8 @@ func sample(d *ledger.Declaration, n int) ledger.Records {
 		return ledger.Records{"state": fmt.Appendf(nil, `{"version":1,"keys":["%s"],"users":{}}`, strings.Join(keys, `","`))}
 	case inbox.Table:
 		return ledger.Records{"1/act/" + marker(n): []byte("\x01\x02\x00\xfd\xff{}")} // deflated
+	case removedagents.State:
+		return ledger.Records{marker(n): []byte("\x01" + strings.Repeat("\x00", 12))}
 	case sourcewatch.Table:
 		return ledger.Records{marker(n): []byte(`{"agent_id":"001"}`)}
 	case ledger.GapsTable:

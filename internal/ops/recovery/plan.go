@@ -36,7 +36,7 @@ type Plan struct {
 // NewPlan checks that the archive fits the home, and that a running node could be started again.
 func NewPlan(ctx context.Context, archive *Archive, o Options) (p *Plan, err error) {
 	p = &Plan{Options: o, archive: archive}
-	if err := p.renewTarget(); err != nil {
+	if err := p.renewTarget(ctx); err != nil {
 		return nil, err
 	}
 	if p.process, err = localnode.FindProcess(ctx, o.Dir, o.Caller); err != nil {
@@ -78,8 +78,8 @@ func (p *Plan) ChangedAgents() (lost, returning []string) {
 // IsSameDisk reports whether the home has run on since the backup.
 func (p *Plan) IsSameDisk() bool { return p.target.IsSameDisk }
 
-func (p *Plan) renewTarget() (err error) {
-	if p.target, p.Warnings, err = targetFor(p.Options, p.archive.Contents); err != nil {
+func (p *Plan) renewTarget(ctx context.Context) (err error) {
+	if p.target, p.Warnings, err = targetFor(ctx, p.Options, p.archive.Contents); err != nil {
 		return fmt.Errorf("can't restore %s: %w", terminal.Printable(p.archive.Node), err)
 	}
 	return nil

@@ -43,7 +43,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 			return nil, err
 		}
 		// Agents may have enrolled, and the node's role may have changed, since the plan was made.
-		if err := p.renewTarget(); err != nil {
+		if err := p.renewTarget(ctx); err != nil {
 			return nil, errors.Join(err, p.process.Start(ctx))
 		}
 	}

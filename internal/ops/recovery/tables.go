@@ -1,10 +1,12 @@
 package recovery
 
 import (
+	"context"
 	"fmt"
 	"io/fs"
 	"slices"
 
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/ledger"
@@ -13,7 +15,7 @@ import (
 
 // restoreTables adds the files of the small tables to a target, as their declarations decide. It
 // returns the warnings for the operator.
-func restoreTables(t *backup.Target, b *backup.Contents, keepsIdentity bool) (warnings []string, err error) {
+func restoreTables(ctx context.Context, t *backup.Target, b *backup.Contents, keepsIdentity bool) (warnings []string, err error) {
 	if b.Kind == backup.Witness {
 		return nil, nil
 	}
@@ -37,6 +39,9 @@ func restoreTables(t *backup.Target, b *backup.Contents, keepsIdentity bool) (wa
 		}
 		versions[d] = all[d].versions(isCurrent, t.IsMove)
 	}
+	removed := versions[removedagents.State]
+	removed.Present = withVanishingAgents(ctx, removed.Present, t.Dir, b)
+	versions[removedagents.State] = removed
 	if b.Kind != backup.Master { // its files are only copies, so their return costs nothing
 		delete(versions, ledger.GapsTable)
 	}

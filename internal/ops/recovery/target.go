@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -91,7 +92,7 @@ func checkFit(o Options, now presentHome, b *backup.Contents) error {
 
 // targetFor checks that the archive fits the home, and decides which of the home's files stay. The
 // warnings say which changes of the small tables are lost.
-func targetFor(o Options, b *backup.Contents) (t backup.Target, warnings []string, err error) {
+func targetFor(ctx context.Context, o Options, b *backup.Contents) (t backup.Target, warnings []string, err error) {
 	now := describePresent(o.Dir)
 	if err := checkFit(o, now, b); err != nil {
 		return t, nil, err
@@ -120,7 +121,7 @@ func targetFor(o Options, b *backup.Contents) (t backup.Target, warnings []strin
 	if err := compareDisks(&t, now.Manifest, b.Manifest); err != nil {
 		return t, nil, err
 	}
-	warnings, err = restoreTables(&t, b, now.keepsIdentity(b))
+	warnings, err = restoreTables(ctx, &t, b, now.keepsIdentity(b))
 	return t, warnings, err
 }
 

@@ -93,6 +93,7 @@ func (t *tx) deleteAgent(id agent.ID) error {
 	if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
 		return err
 	}
+	t.noteRemoval(id)
 	t.remove(id)
 	t.invalidateGroupsHash()
 	return nil

@@ -91,6 +91,9 @@ func (t *tx) storeOrWait(entries []groupbatch.Entry) error {
 	var ready []assignment
 	var ids []agent.ID
 	for _, e := range entries {
+		if e.Groups == "" { // the master has removed the agent, whose key is about to go too
+			t.noteRemoval(e.ID)
+		}
 		list, err := t.storableList(e.Groups)
 		if err != nil {
 			return asQueryError(err)

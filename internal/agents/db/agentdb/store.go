@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentrecord"
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/filewatch"
@@ -66,6 +67,9 @@ type Options struct {
 	// Backups configures the backups.
 	Backups BackupOptions
 
+	// Removed receives the last groups of each agent that leaves the database. It may be nil.
+	Removed *removedagents.Table
+
 	// Readers is the number of reads that may run concurrently. The default is 4.
 	Readers int
 
@@ -108,6 +112,8 @@ type Store struct {
 	groupsAdded, groupsTried atomic.Uint64 // calls of InsertGroup: all, and those before the last StoreWaiting
 	journal                  *journal
 	hashCache                hashCache // the last result of GroupsHash
+
+	leaving atomic.Pointer[map[agent.ID]bool] // see tx.recordRemovals
 
 	rowPool sync.Pool          // holds *[]infoRow buffers for SetSyncInfo
 	recent  sqlitedb.StmtCache // caches the prepared statements that Query uses

@@ -1,6 +1,7 @@
 package agentdb
 
 import (
+	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/sqlitedb"
@@ -24,6 +25,7 @@ type tx struct {
 	journal        journalChanges
 	waiting        map[agent.ID]string   // changes to memberships.waiting; "" deletes
 	lists          map[string]*groupList // the results of storableList
+	removals       []removedagents.Agent // see noteRemoval
 	groupsChanged  bool                  // the global group hash may have changed
 	labelsChanged  bool                  // see Store.LabelsEpoch
 	reload         bool                  // reload all in-memory records after the commit
@@ -45,6 +47,7 @@ func (t *tx) reset() {
 	clear(t.changed)
 	clear(t.records)
 	t.waiting, t.lists = nil, nil
+	t.removals = nil
 	t.records = t.records[:0]
 	t.groupsChanged, t.labelsChanged, t.reload = false, false, false
 	t.lease, t.termOver = t.s.lease()

@@ -139,6 +139,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	err := s.db.Load().WriteThen(context.WithoutCancel(ctx), level, func(c *sqlitedb.Conn) (err error) {
 		t.c = c
 		ran, err = t.runAll(batch)
+		t.recordRemovals(ctx)
 		if proposed = err == nil && t.lease != nil && batch[0].replicated; proposed {
 			ledgerErr = t.replicate(ctx)
 			return ledgerErr
@@ -149,6 +150,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		s.publish(t)
 	})
 	t.c = nil
+	s.endRemovals()
 	s.checkDiskFull(batch[:ran], err)
 	var panicked *panicError
 	switch {

@@ -62,6 +62,25 @@ func (h *Holders) IsFormer(id agent.ID, name agent.NameHash) bool {
 	return !slices.Contains(names, key.Name) || !slices.ContainsFunc(names, isName)
 }
 
+// Has reports whether an agent with this id has a key.
+func (h *Holders) Has(id agent.ID) bool {
+	_, exists := h.keys.Text().Key(id)
+	return exists
+}
+
+// IsSameAgent reports whether two names are equal, or one agent with this id has had both.
+func (h *Holders) IsSameAgent(id agent.ID, a, b agent.NameHash) bool {
+	if a == b {
+		return true
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	hasHad := func(name agent.NameHash) bool {
+		return slices.ContainsFunc(h.names[id.String()], func(known string) bool { return agent.HashName(known) == name })
+	}
+	return hasHad(a) && hasHad(b)
+}
+
 // Renamed records that agents have kept their keys under new names. former has their earlier names.
 func (h *Holders) Renamed(former map[agent.ID]string) error {
 	h.mu.Lock()

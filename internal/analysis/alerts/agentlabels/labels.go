@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/installation/agent"
 )
 
 // LabelOptions configures a LabelCache.
@@ -23,6 +24,8 @@ type LabelOptions struct {
 	// Epoch returns a number that changes whenever labels or groups do. While it stays the same,
 	// cached labels outlive MaxAge. It is nil if the database can't tell.
 	Epoch func() uint64
+	// LastGroups returns the groups of a removed agent, whose events may still wait in the spool. It may be nil.
+	LastGroups func(agent.ID, agent.NameHash) (groups []string, isRemoved bool)
 }
 
 const (
@@ -70,18 +73,18 @@ func NewLabelCache(db Database, o LabelOptions) *LabelCache {
 // Labels returns the labels of an agent, or nil if it has none. now is the event's
 // arrival time. Labels older than LabelOptions.MaxAge are read again if they may have changed;
 // if that fails, the old ones are returned. A new agent's labels are read as soon as they change.
-func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
-	if agent == "000" {
+func (c *LabelCache) Labels(agentID string, now time.Time) *alert.Labels {
+	if agentID == "000" {
 		return c.own
 	}
-	if c.db == nil || len(agent) > maxID {
+	if c.db == nil || len(agentID) > maxID {
 		return nil
 	}
 	var epoch uint64
 	if c.o.Epoch != nil {
 		epoch = c.o.Epoch()
 	}
-	found, known := c.agents.Load(agent)
+	found, known := c.agents.Load(agentID)
 	var old *cachedLabels
 	if known {
 		old = found.(*cachedLabels)
@@ -100,7 +103,7 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
 	}
-	id, err := strconv.ParseUint(agent, 10, 31)
+	id, err := strconv.ParseUint(agentID, 10, 31)
 	if err != nil {
 		return nil // not a valid id; local programs can send anything
 	}
@@ -125,7 +128,7 @@ func (c *LabelCache) Labels(agent string, now time.Time) *alert.Labels {
 		c.count.Store(1)
 	}
 	// Clone the id so that the cache doesn't retain the whole event.
-	c.agents.Store(strings.Clone(agent), &cachedLabels{labels: labels, read: now, epoch: epoch, isNew: isNew})
+	c.agents.Store(strings.Clone(agentID), &cachedLabels{labels: labels, read: now, epoch: epoch, isNew: isNew})
 	return labels
 }
 
@@ -146,6 +149,9 @@ func (c *LabelCache) read(ctx context.Context, id uint64) (_ *alert.Labels, isNe
 		groups, _, err := Rows[string](ctx, c.db, "global select-group-belong "+strconv.FormatUint(id, 10))
 		if err != nil {
 			return nil, false, err
+		}
+		if len(groups) == 0 && c.o.LastGroups != nil {
+			groups, _ = c.o.LastGroups(agent.ID(id), 0)
 		}
 		rendered.AddGroups(groups)
 	}

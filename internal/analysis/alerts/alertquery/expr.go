@@ -26,7 +26,7 @@ const (
 	Exact   // the whole value equals Parts[0], byte for byte
 	Range   // the value is a number from Min to Max
 	Network // the value is an address in Prefix; a text field only has to contain one
-	InGroup // the agent is in the group Parts[0] at present
+	InGroup // the agent is in the group Parts[0] at present, or was at its removal
 	OnNode  // the node Parts[0] raised the alert
 )
 

@@ -29,6 +29,23 @@ func (p Permissions) Allows(action, resource string) bool {
 	return allowed
 }
 
+// AllowsAgent is like Allows for an agent whose groups the caller knows. If its id has passed to
+// another agent, an entry that names the id can deny the action, but not allow it.
+func (p Permissions) AllowsAgent(action, id string, groups []string, hasLostID bool) bool {
+	inGroup := func(group string) bool { return group == "*" || slices.Contains(groups, group) }
+	allowed := p.mode == Black
+	for _, e := range p.entries(action) {
+		named := id
+		if hasLostID && e.allows() {
+			named = "*"
+		}
+		if matches(e.resource, typeAgent, named, inGroup) {
+			allowed = e.allows()
+		}
+	}
+	return allowed
+}
+
 // Query asks which of several resources the user may perform an action on.
 type Query struct {
 	// Action is the action, such as "agent:restart".

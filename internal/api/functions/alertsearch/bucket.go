@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/notify/bucketout"
-	"testudo/internal/installation/agent"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/objectstore"
 	"testudo/internal/platform/status"
@@ -212,7 +211,7 @@ var errNoContact = fmt.Errorf("it doesn't answer within %s", contactTime)
 var errHiddenCause = errors.New("only users who may read all agents see the cause")
 
 // bucketErrorFor returns an error of the bucket as a user with these visible agents may see it.
-func bucketErrorFor(visible func(agent.ID) bool, err error) error {
+func bucketErrorFor(visible clearance, err error) error {
 	if visible != nil {
 		return errHiddenCause
 	}

@@ -60,7 +60,7 @@ func (s *bucketScan) readRows(ctx context.Context, b *alertbucket.Block, hits []
 	var r lineReader
 	for _, hit := range hits {
 		// The user's permissions were checked against the index, so check that it was right.
-		line := s.filter.clearance.show(lineFrom(text, hit.Position.Offset-b.Start))
+		line := s.filter.visible.show(lineFrom(text, hit.Position.Offset-b.Start))
 		row, ok := r.row(line, hit.Position, s.request.JSON)
 		if !ok || row.Agent != hit.Agent || !row.Time.Equal(hit.Time) {
 			return rows, fmt.Errorf("read %s: %w", b.Index.Name(), alertindex.ErrColumns)

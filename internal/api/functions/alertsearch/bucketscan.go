@@ -71,7 +71,7 @@ func (s *Store) newBucketScan(r *request, f *filter, visit func(*scanner) error)
 		holders: newHolders(r.Bucket.Held),
 	}
 	sc.asked.First, sc.asked.Last = f.period()
-	sc.hidesFormers = f.seeksFormers()
+	sc.hidesFormers = f.seeksDoubts()
 	f.isForBucket = true
 	sc.floor.Store(sc.asked.First)
 	return sc

@@ -39,12 +39,13 @@ type User struct {
 
 // ClusterConfig configures a Cluster.
 type ClusterConfig struct {
-	Node        string // name of this node
-	Calls       dapi.Caller
-	Alone       bool        // the distributed API is off, so every request runs on this node
-	WazuhMaster func() bool // reports whether this node is the worker of a Wazuh master; may be nil
-	Bucket      *Bucket     // this node searches it if there is no master; may be nil
-	Indexer     *Indexer    // supplies what the nodes can't; may be nil
+	Node             string // name of this node
+	Calls            dapi.Caller
+	Alone            bool        // the distributed API is off, so every request runs on this node
+	WazuhMaster      func() bool // reports whether this node is the worker of a Wazuh master; may be nil
+	HasRemovedAgents func() bool // reports whether the cluster has removed any; may be nil
+	Bucket           *Bucket     // this node searches it if there is no master; may be nil
+	Indexer          *Indexer    // supplies what the nodes can't; may be nil
 }
 
 // Cluster searches the alerts of all nodes. It is safe for concurrent use. Users with the

@@ -128,7 +128,7 @@ func (s *Store) checkPending(sc *scan) {
 	if s.cfg.Pending == nil || !mayMatchOn(f.query, f.node) {
 		return
 	}
-	isBehind, isUnwritten := s.cfg.Pending(f.since, f.until, f.visible)
+	isBehind, isUnwritten := s.cfg.Pending(f.since, f.until, f.visibleIDs())
 	if isBehind {
 		sc.report("Its analysis is behind: events of this period still wait in its spool. Search again later.")
 	}

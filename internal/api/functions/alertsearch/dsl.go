@@ -60,9 +60,9 @@ func oneOf(field string, values []string, absent string) object {
 type translator struct {
 	fields  fieldTypes
 	node    string                                    // the node to which documents without cluster.node belong
-	agents  func(passes func(agent.ID) bool) object   // selects the documents of these agents
+	agents  func(passes clearance) object             // selects the documents of these agents
 	ids     func(passes func(agent.ID) bool) []string // lists the ids that have documents
-	members map[string]func(agent.ID) bool            // of the groups that the query names
+	members map[string]clearance                      // of the groups that the query names
 	notes   *problems                                 // where the indexer's answer can differ
 	guards  guards
 

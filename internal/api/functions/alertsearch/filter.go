@@ -23,31 +23,29 @@ type filter struct {
 	since, until time.Time // zero if unlimited
 	level        int
 
-	visible func(agent.ID) bool            // nil if all agents are visible
-	members map[string]func(agent.ID) bool // of the groups that the query names
+	visible clearance
+	members map[string]clearance // of the groups that the query names
 
 	groupStates *inbox.GroupStates // nil unless the search selects a state
 
-	isFormer    func(id agent.ID, name string) bool
-	clearance   clearance
-	isForBucket bool        // see bucketFormersNote
-	hasFormers  atomic.Bool // set by the scanners; see reply.HasFormers
+	store       *Store
+	isForBucket bool          // see bucketFormersNote
+	doubts      atomic.Uint32 // the scanners add to it; see doubts
 }
 
 // newFilter returns the filter of a valid query. It ignores q.Level, which counts need to do.
 func (s *Store) newFilter(ctx context.Context, p rbac.Permissions, q *Query) (f *filter, err error) {
-	f = &filter{dir: s.dir(q.Archives), node: s.cfg.Node, members: map[string]func(agent.ID) bool{}, isFormer: s.isFormer}
+	f = &filter{dir: s.dir(q.Archives), node: s.cfg.Node, members: map[string]clearance{}, store: s}
 	if f.query, err = alertquery.Parse(q.Text); err != nil {
 		return nil, err
 	}
 	if f.since, f.until, err = alertquery.Period(q.Since, q.Until, orNow(q.Now)); err != nil {
 		return nil, err
 	}
-	f.visible, err = s.VisibleTo(ctx, p, "")
-	f.clearance = s.clearanceFor(f.visible)
+	f.visible, err = s.clearanceOf(ctx, p, "")
 	f.query.Conditions(func(e *alertquery.Expr) {
 		if e.Op == alertquery.InGroup && err == nil {
-			f.members[e.Parts[0]], err = s.VisibleTo(ctx, p, e.Parts[0])
+			f.members[e.Parts[0]], err = s.clearanceOf(ctx, p, e.Parts[0])
 		}
 	})
 	return f, err
@@ -86,11 +84,10 @@ type scanner struct {
 	hasText   bool
 	rows      []int // the matching rows, in descending order
 	isDamaged bool
-	formers   []alertquery.Truth // by source; see isFromFormer
 
 	isVisible agentSet
-	isMember  agentSet           // members of any group that the query names
-	passes    []agentSet         // for each test that depends only on the agent's ID
+	isInDoubt agentSet           // see filter.doubtsAbout
+	passes    []agentSet         // for each test that depends only on the agent
 	truths    []alertquery.Truth // by kind or by source
 	digits    []byte
 	states    rowStates
@@ -98,36 +95,16 @@ type scanner struct {
 
 func newScanner(f *filter, r *alertindex.Reader) *scanner {
 	s := &scanner{filter: f, node: f.node, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
-	s.isMember.test = f.isInNamedGroup
+	s.isInDoubt.test = func(id agent.ID, name agent.NameHash) bool { return f.doubtsAbout(id, name) != 0 }
 	s.passes = make([]agentSet, len(s.matcher.Tests))
 	for i := range s.passes {
 		if t := &s.matcher.Tests[i]; t.Op == alertquery.InGroup {
 			s.passes[i].test = f.members[t.Parts[0]]
 		} else if t.Field == alertquery.AgentID {
-			s.passes[i].test = func(id agent.ID) bool { return t.Passes([]byte(id.String())) }
+			s.passes[i].test = func(id agent.ID, _ agent.NameHash) bool { return t.Passes([]byte(id.String())) }
 		}
 	}
 	return s
-}
-
-// agentSet remembers the answers of a slow test.
-type agentSet struct {
-	test    func(agent.ID) bool // nil accepts all
-	answers []alertquery.Truth  // by ID; Maybe if not asked yet
-}
-
-func (s *agentSet) has(id agent.ID) bool {
-	const maxRemembered = 1 << 18
-	if s.test == nil || id >= maxRemembered {
-		return s.test == nil || s.test(id)
-	}
-	for int(id) >= len(s.answers) {
-		s.answers = append(s.answers, alertquery.Maybe)
-	}
-	if s.answers[id] == alertquery.Maybe {
-		s.answers[id] = alertquery.Known(s.test(id))
-	}
-	return s.answers[id] == alertquery.Yes
 }
 
 // match finds the matching rows of a block. If hasText is set, s.reader has just read the block
@@ -149,12 +126,16 @@ func (s *scanner) begin(e alertindex.Extent, hasText bool) {
 	s.hasText = hasText
 	s.rows = s.rows[:0]
 	s.isDamaged = false
-	s.formers = s.formers[:0]
+	s.isVisible.nextBlock()
+	s.isInDoubt.nextBlock()
+	for i := range s.passes {
+		s.passes[i].nextBlock()
+	}
 }
 
 // matchRows finds the matching rows of the current block.
 func (s *scanner) matchRows() error {
-	s.noteFormers()
+	s.noteDoubts()
 	b := s.block
 	first, last := s.period()
 	for row, truth := range slices.Backward(s.matcher.Rows(b.Rows(), s.fill)) {
@@ -166,10 +147,7 @@ func (s *scanner) matchRows() error {
 		if truth == alertquery.No {
 			continue
 		}
-		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b.Agent(b.Source(row))) {
-			continue
-		}
-		if s.visible != nil && s.isFromFormer(row) {
+		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b, b.Source(row)) {
 			continue
 		}
 		if s.level > 0 {
@@ -205,7 +183,7 @@ func (s *scanner) readText() (err error) {
 
 // line returns the text of a row, without the data of hidden agents. It needs readText.
 func (s *scanner) line(row int) []byte {
-	line, _ := s.clearance.reduce(s.storedLine(row))
+	line, _ := s.visible.reduce(s.storedLine(row))
 	return line
 }
 
@@ -239,8 +217,7 @@ func (s *scanner) fill(test int, rows []alertquery.Truth) {
 		}
 	case t.Field == alertquery.AgentID || t.Op == alertquery.InGroup:
 		for row := range rows {
-			passes := s.passes[test].has(b.Agent(b.Source(row)))
-			rows[row] = alertquery.Known(passes && (t.Op != alertquery.InGroup || !s.isFromFormer(row)))
+			rows[row] = alertquery.Known(s.passes[test].has(b, b.Source(row)))
 		}
 	case s.fetched != nil:
 		s.fetched.fill(test, rows)

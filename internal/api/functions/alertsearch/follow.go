@@ -35,7 +35,8 @@ type followCursor struct {
 	Away  map[string]time.Time   `json:"a,omitempty"` // since when each failing node hasn't answered
 	Asked time.Time              `json:"t,omitzero"`  // when the nodes were last asked
 
-	HasFormers bool `json:"f,omitempty"` // an earlier Feed had formersNote
+	HasFormers   bool `json:"f,omitempty"` // an earlier Feed had formersNote
+	HasForgotten bool `json:"g,omitempty"` // likewise, forgottenNote
 }
 
 // missed notes which nodes fail now, and returns the losses that others have had while they were failing,
@@ -86,7 +87,7 @@ type followReply struct {
 	More     bool     `json:"more"`
 	Problems []string `json:"problems"`
 
-	HasFormers bool `json:"has_formers,omitempty"` // as in reply
+	doubtFlags
 
 	Withholds bool `json:"withholds"` // always true; see errOutdated
 }
@@ -163,6 +164,10 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 	if !places.HasFormers && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasFormers }) {
 		places.HasFormers = true
 		feed.Notes = append(feed.Notes, formersNote)
+	}
+	if !places.HasForgotten && slices.ContainsFunc(replies, func(r followReply) bool { return r.HasForgotten }) {
+		places.HasForgotten = true
+		feed.Notes = append(feed.Notes, forgottenNote)
 	}
 	slices.SortStableFunc(feed.Rows, byTime)
 	text, err := json.Marshal(places)
@@ -252,7 +257,7 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	}
 	s.addGroups(ctx, &f.scan.problems, rows)
 	f.Problems = f.scan.all()
-	f.HasFormers = selected.hasFormers.Load()
+	f.doubtFlags = selected.foundDoubts().flags()
 	return &f.followReply, ctx.Err()
 }
 
@@ -335,7 +340,7 @@ func (f *follower) readBlock(ctx context.Context, file *alertindex.File, e alert
 			f.Next.Offset = at.Offset
 			return
 		}
-		described, _ := f.lines.row(s.clearance.show(s.storedLine(row)), at, true) // the block has only records as rows
+		described, _ := f.lines.row(s.visible.show(s.storedLine(row)), at, true) // the block has only records as rows
 		f.Rows = append(f.Rows, described)
 		f.room -= len(described.JSON)
 	}

@@ -9,144 +9,126 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// An id may have passed from one agent to another. Permissions and groups are those of its present
-// holder, so they don't cover the alerts of a former one.
+// This file finds the alerts that a search leaves out because the node doesn't know their agent's groups.
 
-// maxFormerHolders keeps a query below the indexer's limit of 1,024 clauses.
-const maxFormerHolders = 100
-
-// formersNote tells users that a search has left out such alerts. They need to know,
+// formersNote is about alerts that may be from a former holder of an id. Users need to know,
 // because a node can't tell a former holder from a rename that it hasn't seen.
 const formersNote = "Some alerts of this period have an agent’s id but another name: " +
 	"the agent was renamed, or another agent had its id. " +
 	"They match no group, and only users who may read all agents see them."
 
-// bucketFormersNote replaces formersNote for the bucket. It is unconditional, because
+const forgottenNote = "Some alerts of this period are from removed agents whose groups aren’t known, " +
+	"as after a removal by Testudo 0.4. They match no group. A user who may read all agents finds them by the agent’s name."
+
+// bucketFormersNote replaces both notes for the bucket. It is unconditional, because
 // finding such alerts would fetch the index of the whole period.
-const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, they match no group, " +
-	"and only users who may read all agents see them."
+const bucketFormersNote = "If alerts in the bucket have an agent’s id but another name, or are from a removed agent " +
+	"whose groups aren’t known, they match no group, and only users who may read all agents see them."
 
-// isFormer reports whether an alert is from a former holder of its agent's id.
-func (s *Store) isFormer(id agent.ID, name string) bool {
-	return s.cfg.IsFormer(id, agent.HashName(name))
+// doubts is a set of reasons why a period has alerts with unknown groups.
+type doubts uint32
+
+const (
+	formerHolder doubts = 1 << iota
+	forgottenAgent
+)
+
+// doubtFlags is the form of doubts between nodes. The flags don't depend on whether the alerts match the query.
+type doubtFlags struct {
+	HasFormers   bool `json:"has_formers,omitempty"`
+	HasForgotten bool `json:"has_forgotten,omitempty"`
 }
 
-// isFromFormer is like Store.isFormer, for a row of the current block.
-func (s *scanner) isFromFormer(row int) bool {
-	source := s.block.Source(row)
-	for source >= len(s.formers) {
-		s.formers = append(s.formers, alertquery.Maybe)
+func (d doubts) flags() doubtFlags {
+	return doubtFlags{HasFormers: d&formerHolder != 0, HasForgotten: d&forgottenAgent != 0}
+}
+
+func (f doubtFlags) notes() (notes []string) {
+	if f.HasFormers {
+		notes = append(notes, formersNote)
 	}
-	if s.formers[source] == alertquery.Maybe {
-		isFormer := s.isFormer(s.block.Agent(source), string(s.block.Name(source)))
-		s.formers[source] = alertquery.Known(isFormer)
+	if f.HasForgotten {
+		notes = append(notes, forgottenNote)
 	}
-	return s.formers[source] == alertquery.Yes
+	return notes
 }
 
-// seeksFormers reports whether f can leave out alerts of former holders, and hasn't met one yet.
-func (f *filter) seeksFormers() bool {
-	return (f.visible != nil || len(f.members) > 0) && !f.isForBucket && !f.hasFormers.Load()
+func (f *filter) foundDoubts() doubts { return doubts(f.doubts.Load()) }
+
+// seeksDoubts reports whether the groups of agents matter to f, and it may still find a reason for doubt.
+func (f *filter) seeksDoubts() bool {
+	return (f.visible != nil || len(f.members) > 0) && !f.isForBucket && f.foundDoubts() != formerHolder|forgottenAgent
 }
 
-// isSelected reports whether a limited user may read an id. For other users, it reports whether
-// the id is in a group that the query names.
-func (s *scanner) isSelected(id agent.ID) bool {
-	if s.visible != nil {
-		return s.isVisible.has(id)
+// doubtsAbout returns why f may be wrong about the alerts with an id and a name.
+func (f *filter) doubtsAbout(id agent.ID, name agent.NameHash) doubts {
+	cfg := &f.store.cfg
+	_, isRemoved := cfg.Removed.LastGroups(id, name)
+	switch {
+	case isRemoved:
+	case cfg.IsFormer(id, name) && f.selectsHolder(id):
+		return formerHolder
+	case cfg.Removed.IsForgotten(id) && (len(f.members) > 0 || f.visible != nil && !f.visible(id, name)):
+		return forgottenAgent
 	}
-	return s.isMember.has(id)
+	return 0
 }
 
-// isInNamedGroup reports whether an id is in a group that the query names.
-func (f *filter) isInNamedGroup(id agent.ID) bool {
+// selectsHolder reports whether a limited user may read the latest holder of an id. For other users,
+// it reports whether that agent is in a group that the query names.
+func (f *filter) selectsHolder(id agent.ID) bool {
+	if f.visible != nil {
+		return f.visible(id, 0)
+	}
 	for _, isMember := range f.members {
-		if isMember == nil || isMember(id) {
+		if isMember == nil || isMember(id, 0) {
 			return true
 		}
 	}
 	return false
 }
 
-// noteFormers sets hasFormers from the current block. It ignores the query's conditions, because
-// the note would otherwise reveal the content of hidden alerts.
-func (s *scanner) noteFormers() {
-	if !s.seeksFormers() {
+// noteDoubts adds the doubts about the current block to the filter. It ignores the query's conditions,
+// because a note would otherwise reveal the content of hidden alerts.
+func (s *scanner) noteDoubts() {
+	if !s.seeksDoubts() {
 		return
 	}
 	b := s.block
 	first, last := s.period()
+	noted := map[int]bool{}
 	for row := range b.Rows() {
+		source := b.Source(row)
 		isInPeriod := b.Kind(row) != alertindex.Damaged && first <= b.Time(row) && b.Time(row) <= last
-		if isInPeriod && s.isSelected(b.Agent(b.Source(row))) && s.isFromFormer(row) {
-			s.hasFormers.Store(true)
-			return
+		if isInPeriod && s.isInDoubt.has(b, source) && !noted[source] {
+			noted[source] = true
+			s.doubts.Or(uint32(s.doubtsAbout(b.Agent(source), agent.HashName(string(b.Name(source))))))
 		}
 	}
 }
 
-// findOlderFormers sets hasFormers from the blocks that the scan has skipped once its page was
+// findOlderDoubts adds the doubts about the blocks that the scan has skipped once its page was
 // full. Only the first page does so, or an export would read the index once for each page.
-func (j *job) findOlderFormers(ctx context.Context) {
+func (j *job) findOlderDoubts(ctx context.Context) {
 	f := j.scan.filter
 	first, _ := f.period()
 	floor := j.scan.floor.Load()
 	isFirstPage := j.tally.cursor == nil
-	if floor == first || !isFirstPage || !f.seeksFormers() {
+	if floor == first || !isFirstPage || !f.seeksDoubts() {
 		return
 	}
 	older := &filter{
-		dir:      f.dir,
-		query:    &alertquery.Expr{Op: alertquery.Or},
-		since:    f.since,
-		until:    time.UnixMilli(floor),
-		visible:  f.visible,
-		members:  f.members,
-		isFormer: f.isFormer,
+		dir:     f.dir,
+		query:   &alertquery.Expr{Op: alertquery.Or},
+		since:   f.since,
+		until:   time.UnixMilli(floor),
+		visible: f.visible,
+		members: f.members,
+		store:   f.store,
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	rest := j.store.newScan(older, func(*scanner) error { return nil })
 	rest.files = j.scan.files // a new file may hold a late alert
-	rest.wait = func(ctx context.Context) {
-		if older.hasFormers.Load() {
-			cancel()
-		}
-		j.waitWhilePaused(ctx)
-	}
+	rest.wait = j.waitWhilePaused
 	rest.run(ctx)
-	f.hasFormers.Store(older.hasFormers.Load())
-}
-
-// withoutFormers returns a clause for the documents of some ids, except those of their former holders.
-func (s *indexerSearch) withoutFormers(ids []string) object {
-	selected := oneOf(alertquery.AgentID, ids, agent.Manager.String())
-	var clauses []object
-	var surplus []string
-	for _, id := range ids {
-		switch names := s.formers[id]; {
-		case len(names) == 0:
-		case len(clauses) < maxFormerHolders:
-			clauses = append(clauses, allOf(term(alertquery.AgentID, id), oneOf(alertquery.AgentName, names, "")))
-		default:
-			surplus = append(surplus, id)
-		}
-	}
-	if len(surplus) > 0 {
-		s.report("The indexer’s alerts of %d agents are left out, because other agents had their ids in this period. "+
-			"Choose a shorter one.", len(surplus))
-		clauses = append(clauses, oneOf(alertquery.AgentID, surplus, ""))
-	}
-	if len(clauses) == 0 {
-		return selected
-	}
-	s.hasFormers = true
-	return allOf(selected, not(anyOf(clauses...)))
-}
-
-// noteHolder adds the agent of some documents to s.formers, unless it still has its id.
-func (s *indexerSearch) noteHolder(idText, name string) {
-	if id, err := agent.ParseID(idText); err == nil && s.Store.isFormer(id, name) {
-		s.formers[idText] = append(s.formers[idText], name)
-	}
+	f.doubts.Or(older.doubts.Load())
 }

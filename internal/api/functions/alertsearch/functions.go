@@ -83,6 +83,7 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 		return nil, err
 	}
 	r.Withholds = true
+	r.KnowsRemoved = true
 	if args.Request.HasBucket {
 		r.Disk = bucketout.DiskOf(f.Store.cfg.Home)
 	}

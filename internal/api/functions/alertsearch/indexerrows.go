@@ -118,9 +118,9 @@ func (s *indexerSearch) read(ctx context.Context, places []Row, withJSON bool) (
 	}
 	var reader lineReader
 	for _, place := range places {
-		line := s.clearance.show(restore(sources[place.Position.Document]))
+		line := s.visible.show(restore(sources[place.Position.Document]))
 		row, ok := reader.row(line, place.Position, withJSON)
-		if !ok || s.visible != nil && !s.visible(row.Agent) {
+		if !ok || s.visible.hidesRow(&row) {
 			s.report("Some of the indexer’s matches are counted but not shown, because they have changed or aren’t alerts.")
 			continue
 		}
@@ -174,7 +174,7 @@ func restore(document []byte) []byte {
 func (in *indices) alert(ctx context.Context, who User, node string, at Position) (*Alert, error) {
 	ctx, cancel := context.WithTimeout(ctx, in.timeout)
 	defer cancel()
-	visible, err := in.Store.VisibleTo(ctx, who.Permissions, "")
+	visible, err := in.Store.clearanceOf(ctx, who.Permissions, "")
 	if err != nil {
 		return nil, err
 	}
@@ -187,10 +187,10 @@ func (in *indices) alert(ctx context.Context, who User, node string, at Position
 	}
 	var a *Alert
 	for _, h := range found.Hits.Hits {
-		line := in.Store.clearanceFor(visible).show(restore(h.Source))
+		line := visible.show(restore(h.Source))
 		a = new(lineReader).alert(line, at)
 	}
-	if a == nil || in.Store.isHidden(a, visible) {
+	if a == nil || visible.hidesRow(&a.Row) {
 		if failures := p.all(); len(failures) > 0 {
 			return nil, sentence(failures[0])
 		}

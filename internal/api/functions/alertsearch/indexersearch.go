@@ -24,15 +24,13 @@ type indexerSearch struct {
 	*indices
 	*request
 	types   fieldTypes
-	formers map[string][]string // the names of former holders by id; set by agentIDs
-	visible func(agent.ID) bool // nil if all agents are visible
-	match   object              // the documents that match, whatever their level
-	closed  object              // the closed documents; nil without Query.State
+	visible clearance
+	match   object // the documents that match, whatever their level
+	closed  object // the closed documents; nil without Query.State
 	groups  groupCounter
 	guards  guards
 
-	clearance  clearance
-	hasFormers bool // see reply.HasFormers
+	doubts doubts
 
 	problems          // what is missing
 	notes    problems // what can differ
@@ -51,19 +49,17 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 		return nil, sentence(fmt.Sprintf("The indexer can’t be searched, because this node can’t look up the agents: %v.", err))
 	}
 	scope := allOf(between(selected.since, selected.until), supplied)
-	ids := sync.OnceValues(func() ([]string, error) { return s.agentIDs(ctx, scope) })
 	var listErr error
-	passing := func(passes func(agent.ID) bool) []string {
-		var all []string
-		all, listErr = ids()
-		return slices.DeleteFunc(slices.Clone(all), func(text string) bool {
-			id, err := agent.ParseID(text)
-			return err != nil || !passes(id)
-		})
-	}
-	agents := func(passes func(agent.ID) bool) object { return s.withoutFormers(passing(passes)) }
+	senders := sync.OnceValue(func() (all []indexedAgent) {
+		all, listErr = s.listAgents(ctx, scope)
+		for _, a := range all {
+			s.doubts |= selected.doubtsAbout(a.id, agent.HashName(a.name))
+		}
+		return all
+	})
+	ids := func(passes func(agent.ID) bool) []string { return idsOf(senders(), passes) }
+	agents := func(passes clearance) object { return s.ofAgents(senders(), passes) }
 	s.visible = selected.visible
-	s.clearance = selected.clearance
 	if s.visible != nil && r.readsQuotes() {
 		if err := s.setGuards(ctx, allOf(scope, agents(s.visible))); err != nil {
 			return nil, err
@@ -74,7 +70,7 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 		fields:  s.types,
 		node:    in.Store.cfg.Node,
 		agents:  agents,
-		ids:     passing,
+		ids:     ids,
 		members: selected.members,
 		notes:   &s.notes,
 		guards:  s.guards,
@@ -122,20 +118,6 @@ func (in *indices) ofNodes(before map[string]time.Time) []object {
 	return clauses
 }
 
-// agentIDs lists the agents that have documents. The database can't, because it forgets removed agents.
-func (s *indexerSearch) agentIDs(ctx context.Context, scope object) (ids []string, err error) {
-	s.formers = map[string][]string{}
-	fields := []string{alertquery.AgentID, alertquery.AgentName}
-	isCut, err := s.eachBucket(ctx, scope, fields, object{}, bucketsPerPage, maxAgents, func(b tree) {
-		ids = append(ids, cmp.Or(b.at("key").text(alertquery.AgentID), agent.Manager.String()))
-		s.noteHolder(ids[len(ids)-1], b.at("key").text(alertquery.AgentName))
-	})
-	if isCut {
-		return nil, sentence(fmt.Sprintf("The indexer has alerts of more than %d agents in this period. Choose a shorter one.", maxAgents))
-	}
-	return slices.Compact(ids), err
-}
-
 // eachBucket visits each combination of the fields' values, page by page, with the aggregations
 // aggs. It reports whether it has stopped at limit.
 func (s *indexerSearch) eachBucket(ctx context.Context, match object, fields []string, aggs object, size, limit int, visit func(tree)) (isCut bool, err error) {
@@ -174,7 +156,7 @@ func fromLevel(level int) object {
 func (s *indexerSearch) run(ctx context.Context) (r reply, err error) {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
-	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top)), HasFormers: s.hasFormers, HasStates: true}
+	r = reply{Done: true, Progress: 1, Top: make([]nodeTop, len(s.Top)), doubtFlags: s.doubts.flags(), HasStates: true}
 	for _, step := range []func(context.Context, *reply) error{s.addRows, s.addCounts, s.addTops, s.countGroups, s.addGroups} {
 		if err := step(ctx, &r); err != nil {
 			return reply{}, err

@@ -124,8 +124,9 @@ func closingsIn(f *filter) (byQuery map[string]closings, isCut bool) {
 	byQuery = map[string]closings{}
 	first, last := f.period()
 	room := maxIndexerSpans
+	visible := f.visibleIDs()
 	f.groupStates.Each(func(key inbox.Key, g *inbox.Group) {
-		if f.visible != nil && !f.visible(key.Agent) {
+		if visible != nil && !visible(key.Agent) {
 			return
 		}
 		var reopened []scriptSpan
@@ -170,10 +171,10 @@ func translateSelection(t translator, c *inbox.Selection) (object, bool) {
 	t.notes = new(problems) // they could quote another user's query
 	t.wordFields = nil
 	t.isSecondary = true
-	t.members = map[string]func(agent.ID) bool{}
+	t.members = map[string]clearance{}
 	query.Conditions(func(e *alertquery.Expr) {
 		if e.Op == alertquery.InGroup {
-			t.members[e.Parts[0]] = func(agent.ID) bool { return slices.Contains(c.Groups, e.Parts[0]) }
+			t.members[e.Parts[0]] = func(agent.ID, agent.NameHash) bool { return slices.Contains(c.Groups, e.Parts[0]) }
 		}
 	})
 	clause, err := t.translate(query)

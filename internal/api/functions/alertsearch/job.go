@@ -99,7 +99,7 @@ func (j *job) searchFiles(ctx context.Context) {
 	j.checkFiles()
 	if r.Rows > 0 || r.readsAll() {
 		j.scan.run(ctx)
-		j.findOlderFormers(ctx)
+		j.findOlderDoubts(ctx)
 		j.checkMisdated(ctx)
 	}
 	if r.Groups > 0 {
@@ -184,7 +184,7 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	if !r.Done {
 		r.Progress = min(float64(j.scan.done.Load())/float64(max(j.size(), 1)), 0.99)
 	}
-	if visible := j.scan.filter.visible; visible != nil {
+	if visible := j.scan.filter.visibleIDs(); visible != nil {
 		w.Groups = slices.DeleteFunc(slices.Clone(w.Groups), func(key groupKey) bool { return !visible(key.Agent) })
 	}
 	lost := j.describe(ctx, j.tally.fill(r, &w, past), false)
@@ -203,7 +203,7 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 		r.Oldest = j.bucket.oldest
 	}
 	j.leaveOutUnread(r)
-	r.HasFormers = j.scan.filter.hasFormers.Load()
+	r.doubtFlags = j.scan.filter.foundDoubts().flags()
 	return r
 }
 
@@ -243,5 +243,5 @@ func (j *job) readRows(ctx context.Context, hits []*Row, isPatient bool) map[Pos
 	if j.bucket != nil {
 		return j.readBucketRows(ctx, hits, isPatient)
 	}
-	return j.store.readRows(ctx, &j.scan.problems, j.scan.filter.clearance, hits, j.tally.JSON, isPatient)
+	return j.store.readRows(ctx, &j.scan.problems, j.scan.filter.visible, hits, j.tally.JSON, isPatient)
 }

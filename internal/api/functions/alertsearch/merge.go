@@ -140,8 +140,13 @@ func (r *Result) add(p *part, lost []Loss) {
 	if len(problems) > 0 {
 		r.Gaps = append(r.Gaps, Gap{Node: p.node.Name, Partial: true, Reason: strings.Join(problems, " ")})
 	}
-	if p.HasFormers && !slices.Contains(r.Notes, formersNote) {
-		r.Notes = append(r.Notes, formersNote)
+	for _, note := range p.notes() {
+		if !slices.Contains(r.Notes, note) {
+			r.Notes = append(r.Notes, note)
+		}
+	}
+	if p.lacksRemoved {
+		r.Notes = append(r.Notes, p.node.Name+lacksRemovedNote)
 	}
 	if p.Groups.Forgotten {
 		r.Notes = append(r.Notes, p.node.Name+" has too many groups to count them all, so some counts may be too low. Narrow the search.")

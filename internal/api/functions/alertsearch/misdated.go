@@ -116,8 +116,7 @@ func (j *job) countIn(ctx context.Context, m misdating) int64 {
 		visible:     own.visible,
 		members:     own.members,
 		groupStates: own.groupStates,
-		isFormer:    own.isFormer,
-		clearance:   own.clearance,
+		store:       own.store,
 	}
 	var count atomic.Int64
 	other := j.store.newScan(f, func(sc *scanner) (err error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/buildinfo"
 )
 
@@ -21,7 +22,22 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	if !found.Withholds {
 		return reply{}, errOutdated
 	}
+	found.lacksRemoved = !found.KnowsRemoved && c.needsRemovedAgents(who, r.Text)
 	return r.checkStates(found)
+}
+
+// lacksRemovedNote follows the name of a node whose reply lacks the flag KnowsRemoved.
+const lacksRemovedNote = " runs an earlier release, so its alerts of removed agents match no group. Upgrade it."
+
+// needsRemovedAgents reports whether the answer to a valid query may depend on the groups of removed agents.
+func (c *Cluster) needsRemovedAgents(who User, text string) bool {
+	if c.cfg.HasRemovedAgents == nil || !c.cfg.HasRemovedAgents() {
+		return false
+	}
+	usesGroups := who.isLimited()
+	query, _ := alertquery.Parse(text)
+	query.Conditions(func(e *alertquery.Expr) { usesGroups = usesGroups || e.Op == alertquery.InGroup })
+	return usesGroups
 }
 
 // followOn asks one node for its new alerts.

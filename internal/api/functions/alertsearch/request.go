@@ -140,10 +140,11 @@ type reply struct {
 	Held    *alertbucket.Held `json:"held,omitempty"`    // with request.WantsHeld
 	Bucket  *bucketReply      `json:"bucket,omitempty"`  // with request.Bucket, once Done
 
-	// HasFormers says that the period has alerts of a former holder of a selected id, whether or
-	// not they match the query.
-	HasFormers bool `json:"has_formers,omitempty"`
+	doubtFlags
 
-	HasStates bool `json:"has_marks,omitempty"` // the node has applied Query.State
-	Withholds bool `json:"withholds"`           // always true; see errOutdated
+	HasStates    bool `json:"has_marks,omitempty"` // the node has applied Query.State
+	KnowsRemoved bool `json:"knows_removed"`       // false from Testudo 0.4, which forgets the groups of removed agents
+	Withholds    bool `json:"withholds"`           // always true; see errOutdated
+
+	lacksRemoved bool // set by the asking node; see lacksRemovedNote
 }

@@ -65,7 +65,8 @@ type Row struct {
 	Hint        string    `json:"hint"`             // the most informative value, such as a path or an address
 	Agent       agent.ID  `json:"agent"`            // 0 for a manager or a device without an agent
 	AgentName   string    `json:"agent_name"`
-	Groups      []string  `json:"groups"` // the agent's groups at present
+	Groups      []string  `json:"groups"`            // the agent's groups at present, or at its removal
+	IsRemoved   bool      `json:"removed,omitempty"` // the agent no longer exists, or has another name
 
 	JSON string `json:"json,omitempty"` // the line of alerts.json, if Query.JSON is set; always in an Alert
 

@@ -27,13 +27,17 @@ type Agents interface {
 	GroupsOf(ctx context.Context, ids []agent.ID) (map[agent.ID][]string, error)
 }
 
-// StoreConfig configures a Store. Its functions may be nil, and so may Pacer, Bucket and Clock.
+// StoreConfig configures a Store. Its functions may be nil, and so may Pacer, Bucket, Clock and Removed.
 type StoreConfig struct {
 	Home, Node string
 	Agents     Agents
 	Pacer      *throttle.Pacer
 	Bucket     *Bucket
 	Clock      *trustedtime.Clock
+	Removed    RemovedAgents
+
+	// GroupNames lists the groups that exist, sorted. A removed agent is in no other.
+	GroupNames func() ([]string, error)
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
 	RetentionDays func(archives bool) int  // 0 if nothing is deleted
@@ -54,7 +58,7 @@ type Store struct {
 	cfg       StoreConfig
 	jobs      jobs
 	indexes   alertindex.Cache
-	visible   cache[func(agent.ID) bool]
+	visible   cache[clearance]
 	histories cache[*history]
 	inbox     atomic.Pointer[inbox.Source]
 	onJob     func(*job) // lets tests slow a job down; may be nil
@@ -74,9 +78,15 @@ func NewStore(cfg StoreConfig) *Store {
 	if cfg.IsFormer == nil {
 		cfg.IsFormer = func(agent.ID, agent.NameHash) bool { return false }
 	}
+	if cfg.Removed == nil {
+		cfg.Removed = noneRemoved{}
+	}
+	if cfg.GroupNames == nil {
+		cfg.GroupNames = func() ([]string, error) { return nil, nil }
+	}
 	s := &Store{
 		cfg: cfg, jobs: jobs{byKey: map[string]*job{}},
-		visible:   cache[func(agent.ID) bool]{keep: 10 * time.Second, limit: 32},
+		visible:   cache[clearance]{keep: 10 * time.Second, limit: 32},
 		histories: cache[*history]{keep: time.Hour, limit: 4},
 	}
 	s.jobs.ctx, s.jobs.cancel = context.WithCancel(context.Background())
@@ -101,13 +111,6 @@ func (s *Store) checkOutput(p *problems, d alertindex.Dir) {
 	default:
 		p.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
 	}
-}
-
-// VisibleTo caches Agents.Visible, which is slow with many agents.
-func (s *Store) VisibleTo(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
-	return s.visible.get(ctx, string(p.JSON())+group, func(ctx context.Context) (func(agent.ID) bool, error) {
-		return s.cfg.Agents.Visible(ctx, p, group)
-	})
 }
 
 // readRows reads the lines of hits, and returns their complete rows. It leaves out unreadable
@@ -157,36 +160,27 @@ func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
 		p.report("It can’t look up the agents’ groups: %v.", err)
 	}
 	for _, row := range rows {
-		if !s.isFormer(row.Agent, row.AgentName) {
-			row.Groups = groups[row.Agent]
-		}
+		s.place(row, groups[row.Agent])
 	}
-}
-
-// isHidden reports whether a user with these visible agents may not read an alert.
-func (s *Store) isHidden(a *Alert, visible func(agent.ID) bool) bool {
-	return visible != nil && (!visible(a.Agent) || s.isFormer(a.Agent, a.AgentName))
 }
 
 // setGroups is like addGroups, for one alert.
 func (s *Store) setGroups(ctx context.Context, a *Alert) error {
 	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
-	if !s.isFormer(a.Agent, a.AgentName) {
-		a.Groups = groups[a.Agent]
-	}
+	s.place(&a.Row, groups[a.Agent])
 	return err
 }
 
 // alert returns the alert at a position. It returns nil if there is none, and also if p
 // doesn't permit it, so that a user can't find out where hidden alerts are.
 func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Alert, err error) {
-	visible, err := s.VisibleTo(ctx, p, "")
+	visible, err := s.clearanceOf(ctx, p, "")
 	if err != nil {
 		return nil, err
 	}
 	var r lineReader
 	take := func(line []byte) bool {
-		a = r.alert(s.clearanceFor(visible).show(line), at.Position)
+		a = r.alert(visible.show(line), at.Position)
 		return at.refersTo(a)
 	}
 	d := s.dir(at.Archive)
@@ -202,7 +196,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 		return nil, errcode.New(errcode.Unspecified, cantReadBucket(bucketErrorFor(visible, err)))
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, errcode.New(errcode.Unspecified, "It can’t read "+d.StoredName(at.file())+": "+reason(err)+".")
-	case !at.refersTo(a) || s.isHidden(a, visible):
+	case !at.refersTo(a) || visible.hidesRow(&a.Row):
 		return nil, nil
 	}
 	return a, s.setGroups(ctx, a)

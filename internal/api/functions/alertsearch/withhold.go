@@ -101,17 +101,6 @@ func readQuotes(text []byte) (q quotes, isWhole bool) {
 	return q, isWhole
 }
 
-// clearance accepts the agents that a user may read. It is nil if the user may read all.
-type clearance func(agent.ID, agent.NameHash) bool
-
-// clearanceFor accepts the present holders of the visible ids.
-func (s *Store) clearanceFor(visible func(agent.ID) bool) clearance {
-	if visible == nil {
-		return nil
-	}
-	return func(id agent.ID, name agent.NameHash) bool { return visible(id) && !s.cfg.IsFormer(id, name) }
-}
-
 func (c clearance) accepts(o event.Origin) bool {
 	return o != event.UnknownOrigin && c(o.ID(), o.Name())
 }

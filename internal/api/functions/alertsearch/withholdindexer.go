@@ -108,7 +108,7 @@ func (s *indexerSearch) ofVisibleOrigins(ctx context.Context, scope object) (obj
 	visible := map[string]bool{}
 	match := allOf(scope, exists(originsField))
 	_, err := s.eachBucket(ctx, match, []string{originsField}, object{}, bucketsPerPage, maxAgents, func(b tree) {
-		if origin := b.at("key").text(originsField); !s.clearance.hides(origin) {
+		if origin := b.at("key").text(originsField); !s.visible.hides(origin) {
 			visible[origin] = true
 		}
 	})

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/agent"
 )
 
 const (
@@ -31,7 +32,7 @@ func (s *Store) viewerOf(ctx context.Context, p rbac.Permissions, group string) 
 	if visible == nil || err != nil {
 		return nil, err
 	}
-	return func(seen *Sight) bool { return visible(seen.Agent) && !s.isFormer(seen) }, nil
+	return func(seen *Sight) bool { return visible(seen.Agent, agent.HashName(seen.AgentName)) }, nil
 }
 
 // permit fails unless a user may read and change all the groups. It reports whether the user has

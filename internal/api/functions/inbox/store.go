@@ -52,7 +52,7 @@ type Config struct {
 
 	// Visible returns a test for the agents that p may read and that are in a group, unless that is
 	// empty. The test is nil if all agents pass.
-	Visible func(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error)
+	Visible func(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID, agent.NameHash) bool, error)
 	// IsFormer reports whether an id and a name are those of an earlier holder of the id.
 	IsFormer func(id agent.ID, name agent.NameHash) bool
 

@@ -40,11 +40,13 @@ func openDesk(t testing.TB, dir string) *desk {
 	s := NewStore(Config{
 		Home: home, Tables: ledgertest.Master(home, nil), Log: slog.New(slog.DiscardHandler),
 		IsFormer: func(_ agent.ID, name agent.NameHash) bool { return name == agent.HashName("former") },
-		Visible: func(_ context.Context, p rbac.Permissions, _ string) (func(agent.ID) bool, error) {
+		Visible: func(_ context.Context, p rbac.Permissions, _ string) (func(agent.ID, agent.NameHash) bool, error) {
 			if p.AllowsAll(readAction, agentResource) {
 				return nil, nil
 			}
-			return func(id agent.ID) bool { return p.Allows(readAction, "agent:id:"+id.String()) }, nil
+			return func(id agent.ID, name agent.NameHash) bool {
+				return p.Allows(readAction, "agent:id:"+id.String()) && name != agent.HashName("former")
+			}, nil
 		},
 	})
 	s.load(t.Context())

@@ -21,6 +21,8 @@ var workerCommands = []string{
 	"t_keys", "t_keys_list", "t_keys_get",
 	// makes the master skip ids, as enrolments do; see keystore.MaxReserved
 	"t_used_ids",
+	// makes the master ask for removed agents; see removedagents.RestrictedWorker
+	"t_rm_new",
 	// whether a sender's token is unknown
 	"t_snd_wrong",
 	// settings, and the worker's own identity

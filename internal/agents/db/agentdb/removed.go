@@ -1,0 +1,48 @@
+package agentdb
+
+import (
+	"context"
+
+	"testudo/internal/agents/db/removedagents"
+	"testudo/internal/installation/agent"
+)
+
+// This file hands the agents that leave the database over to Options.Removed.
+
+// noteRemoval remembers an agent whose row or groups the transaction deletes. One that has neither
+// connected nor had a group needs no record.
+func (t *tx) noteRemoval(id agent.ID) {
+	r, exists := t.get(id)
+	groups := t.waitingGroups(id)
+	if groups == "" && r.grouped {
+		groups = r.group
+	}
+	if exists && (groups != "" || r.status != agent.NeverConnected) {
+		t.removals = append(t.removals, removedagents.Agent{ID: id, Name: agent.HashName(r.name), Groups: groups})
+	}
+}
+
+// recordRemovals stores the transaction's removals before its commit. Until Store.endRemovals,
+// HasGroups is false for them, because a query may already miss their rows.
+func (t *tx) recordRemovals(ctx context.Context) {
+	if len(t.removals) == 0 || t.s.o.Removed == nil {
+		return
+	}
+	t.s.o.Removed.Add(ctx, t.removals, t.s.master.Load())
+	leaving := make(map[agent.ID]bool, len(t.removals))
+	for _, a := range t.removals {
+		leaving[a.ID] = true
+	}
+	t.s.leaving.Store(&leaving)
+}
+
+func (s *Store) endRemovals() { s.leaving.Store(nil) }
+
+// HasGroups reports whether an agent exists and is in a group. It answers from memory.
+func (s *Store) HasGroups(id agent.ID) bool {
+	if leaving := s.leaving.Load(); leaving != nil && (*leaving)[id] {
+		return false
+	}
+	r, _ := s.roster.get(id)
+	return r.grouped && r.group != ""
+}
