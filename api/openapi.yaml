@@ -1113,6 +1113,65 @@ paths:
             group_list: {from: group_id, wrapped: true}
             file_data: {from-body: text}
 
+  /groups/{group_id}/ephemeral:
+    put:
+      operationId: setGroupEphemeral
+      tags: [Groups]
+      summary: Make a group ephemeral
+      description: >-
+        An agent that is only in ephemeral groups raises no alert when it falls silent or stops, and
+        is removed after the longest time of these groups. The group `default` can't be ephemeral.
+      parameters:
+        - $ref: "#/components/parameters/group_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/wait_for_sync"
+        - name: remove_after
+          in: query
+          description: How long an agent may be disconnected, such as `30m`, `12h` or `7d`. At most `365d`.
+          required: true
+          schema: {type: string}
+      responses:
+        "200": {$ref: "#/components/responses/ChangeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["group:update_config", "agent:delete"]
+      x-errors: [1005, 1710, 2160, 4000, 6002]
+      x-calls:
+        - function: testudo.groups.set_ephemeral
+          type: local_master
+          arguments: {group_id, remove_after}
+    delete:
+      operationId: unsetGroupEphemeral
+      tags: [Groups]
+      summary: Make a group ordinary again
+      description: Its agents then raise an alert when they fall silent, and aren't removed.
+      parameters:
+        - $ref: "#/components/parameters/group_id"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/wait_for_sync"
+      responses:
+        "200": {$ref: "#/components/responses/ChangeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["group:update_config"]
+      x-errors: [1005, 1710, 4000, 6002]
+      x-calls:
+        - function: testudo.groups.unset_ephemeral
+          type: local_master
+          arguments: {group_id}
+
   /groups/{group_id}/files:
     get:
       operationId: listGroupFiles
@@ -11437,6 +11496,11 @@ components:
         count:
           description: The number of agents.
           type: integer
+        ephemeral:
+          description: >-
+            Only for an ephemeral group: after which time a disconnected agent is removed, such as `1h`.
+            Every `select` includes it.
+          type: string
         configSum:
           description: The checksum of `agent.conf`.
           type: string

@@ -895,6 +895,9 @@ type Group struct {
 	// Count The number of agents.
 	Count int `json:"count,omitempty,omitzero"`
 
+	// Ephemeral Only for an ephemeral group: after which time a disconnected agent is removed, such as `1h`. Every `select` includes it.
+	Ephemeral string `json:"ephemeral,omitempty,omitzero"`
+
 	// MergedSum The checksum of `merged.mg`, which packs the group's files for its agents.
 	MergedSum string `json:"mergedSum,omitempty,omitzero"`
 	Name      string `json:"name,omitempty,omitzero"`
@@ -5264,6 +5267,24 @@ type PutGroupConfigParams struct {
 	WaitForSync bool `query:"wait_for_sync"`
 }
 
+// UnsetGroupEphemeralParams holds the query of [Client.UnsetGroupEphemeral].
+type UnsetGroupEphemeralParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Answer only when every node has the change. The answer then has `data.nodes`, with the outcome for each node. Wazuh doesn't have this parameter.
+	WaitForSync bool `query:"wait_for_sync"`
+}
+
+// SetGroupEphemeralParams holds the query of [Client.SetGroupEphemeral].
+type SetGroupEphemeralParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Answer only when every node has the change. The answer then has `data.nodes`, with the outcome for each node. Wazuh doesn't have this parameter.
+	WaitForSync bool `query:"wait_for_sync"`
+	// Required. How long an agent may be disconnected, such as `30m`, `12h` or `7d`. At most `365d`.
+	RemoveAfter string `query:"remove_after"`
+}
+
 // ListGroupFilesParams holds the query of [Client.ListGroupFiles].
 type ListGroupFilesParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -7549,6 +7570,20 @@ func (c *Client) GetGroupConfig(ctx context.Context, groupID string, params *Get
 // Checks the text and stores it as the group's `agent.conf`. The group's agents then receive it.
 func (c *Client) PutGroupConfig(ctx context.Context, groupID string, params *PutGroupConfigParams, body []byte) (*ChangeAnswer, error) {
 	return call[ChangeAnswer](ctx, c, request{method: "PUT", path: "/groups/{group_id}/configuration", pathValues: []string{groupID}, params: params, contentType: "application/xml", body: body})
+}
+
+// UnsetGroupEphemeral calls DELETE /groups/{group_id}/ephemeral: make a group ordinary again.
+//
+// Its agents then raise an alert when they fall silent, and aren't removed.
+func (c *Client) UnsetGroupEphemeral(ctx context.Context, groupID string, params *UnsetGroupEphemeralParams) (*ChangeAnswer, error) {
+	return call[ChangeAnswer](ctx, c, request{method: "DELETE", path: "/groups/{group_id}/ephemeral", pathValues: []string{groupID}, params: params})
+}
+
+// SetGroupEphemeral calls PUT /groups/{group_id}/ephemeral: make a group ephemeral.
+//
+// An agent that is only in ephemeral groups raises no alert when it falls silent or stops, and is removed after the longest time of these groups. The group `default` can't be ephemeral.
+func (c *Client) SetGroupEphemeral(ctx context.Context, groupID string, params *SetGroupEphemeralParams) (*ChangeAnswer, error) {
+	return call[ChangeAnswer](ctx, c, request{method: "PUT", path: "/groups/{group_id}/ephemeral", pathValues: []string{groupID}, params: params})
 }
 
 // ListGroupFiles calls GET /groups/{group_id}/files: list the files of a group.

@@ -154,6 +154,7 @@ var examples = map[string]string{
 
 	"getCommandReport command": "t_status", "runCommand command": "t_export",
 	"acceptSource source":           "gate1",
+	"remove_after":                  "365d",
 	"acceptance_id":                 "abcdefghij",
 	"runActiveResponse agents_list": "001",
 	"deleteAgents agents_list":      "012", "deleteAgents older_than": "0s",

@@ -41,6 +41,7 @@ var changes = map[string]change{
 	"agents restart": routine("Restart agents"),
 	"agents groups":  routine("Change groups of agent", "set", "add", "remove"),
 	"groups add":     routine("Add group"),
+	"groups set":     routine("Change ephemeral group"),
 	"groups remove":  routine("Remove groups"),
 
 	"vulnerabilities accept": routine("Accept findings"),

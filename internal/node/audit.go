@@ -117,6 +117,14 @@ func (s *auditLog) expired(id agent.ID, name string) {
 	})
 }
 
+// expiredEphemeral records the removal of an ephemeral agent. The entry has no title, so it raises no alert.
+func (s *auditLog) expiredEphemeral(id agent.ID, name string) {
+	var pairs audit.Pairs
+	pairs.Add("agent", name)
+	pairs.Add("id", id.String())
+	s.trail.Record(audit.Entry{Action: "expiry of ephemeral agent", Object: pairs.String(), Outcome: audit.Success})
+}
+
 // joined implements authority.MasterConfig.Joined.
 func (s *auditLog) joined(node identity.Peer, invitation, from string) {
 	var pairs audit.Pairs

@@ -77,6 +77,7 @@ type database struct {
 	moves      *dataMoves                            // also nil if the listener or the analysis is external
 	tasks      wdb.EmbeddedTasks
 	reconciler *reconcile.Reconciler
+	states     *agentstatus.Tracker
 	watcher    *filetree.Tree // watches etc/shared and var/multigroups
 	// groupChanges serves the builders of all of this node's terms as the master.
 	groupChanges filetree.Changes
@@ -258,15 +259,17 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 		Removed: func(ctx context.Context, id agent.ID) error {
 			return errors.Join(db.forget(ctx, id), enroldb.RemoveInventory(ctx, db.inventory, id))
 		},
-		Renamed:  b.holders.Renamed,
-		Expected: func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
-		Log:      b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
+		Renamed:     b.holders.Renamed,
+		IsEphemeral: db.isEphemeral(b),
+		Expected:    func() map[agent.ID]bool { return roles.expectedAgents(b.isWorker()) },
+		Log:         b.taskLog("Database"), Metrics: b.metrics, Health: b.health,
 	})
 	db.run("agents and groups follow files", db.reconciler.Run)
-	db.run("agents by state", agentstatus.New(agentstatus.Config{
-		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
+	db.states = agentstatus.New(agentstatus.Config{
+		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected, IsEphemeral: db.isEphemeral(b),
 		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.taskLog("Silent agents"), Metrics: b.metrics, Health: b.health,
-	}).Run)
+	})
+	db.run("agents by state", db.states.Run)
 }
 
 // inventoryIndexOff means that indexer.inventory has no effect, because wazuh-db is external.

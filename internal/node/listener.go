@@ -101,6 +101,7 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 		Counts: &s.counts, Answer: requests.Answer, Node: cfg.Cluster.NodeName, Host: cmp.Or(b.options.Host, host),
 		Release: b.releases.presented, IsWorker: b.isWorker, AllowHigher: cfg.Remote.Secure.HigherVersions,
 		TooNew: noteTooNew(watch.Table), Log: b.taskLog("Agents"), Metrics: b.metrics,
+		IsEphemeral: db.isEphemeral(b),
 	})
 	requests.Attach(s.listener)
 	s.files.Attach(s.listener)

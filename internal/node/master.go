@@ -53,6 +53,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterEnrolment,
 	(*roleRunner).masterAgentStates,
 	(*roleRunner).masterRemovedAgents,
+	(*roleRunner).masterEphemeral,
 	(*roleRunner).masterDataMoves,
 	(*roleRunner).masterHosts,
 	(*roleRunner).masterDaemons,

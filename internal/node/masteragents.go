@@ -45,6 +45,7 @@ func (s *roleRunner) masterEnrolment(_ context.Context, r *role) (p rolePart, _ 
 		Confirmations: s.confirmations,
 		Clock:         s.clock,
 		Changed:       s.audit.enrolled,
+		IsEphemeral:   s.db.isEphemeral(s.base),
 		Log:           s.log,
 		Metrics:       s.metrics,
 		Health:        r.health,

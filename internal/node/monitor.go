@@ -32,7 +32,8 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 		Grace:       agentstatus.Grace(b.cfg.Agents.DisconnectionTime),
 		AlertAfter:  b.cfg.Agents.DisconnectionAlertTime,
 		RemoveAfter: time.Duration(b.cfg.Monitor.DeleteOld) * time.Minute,
-		Remove:      monitor.RemoveThrough(b.cfg.Home),
+		Remove:      monitor.RemoveThrough(b.cfg.Home, false),
+		IsEphemeral: db.isEphemeral(b),
 		Removed:     audit.expired,
 	})
 	s.disconnected = m.Disconnected

@@ -23,16 +23,17 @@ func (s *roleRunner) ownSources() sourcewatch.Node {
 // masterSources builds the master's watch over the sources of all nodes.
 func (s *roleRunner) masterSources(_ context.Context, r *role) (rolePart, error) {
 	end := &sourcewatch.Master{
-		Node:     s.ownSources(),
-		Settings: s.cfg.Testudo.Sources,
-		Tables:   r.tables,
-		Cluster:  r.master.cluster,
-		Agents:   s.functions.agents,
-		IsFormer: s.holders.IsFormer,
-		Submit:   s.submit,
-		Clock:    s.clock,
-		Health:   r.health,
-		Log:      s.taskLog("Sources"),
+		Node:       s.ownSources(),
+		Settings:   s.cfg.Testudo.Sources,
+		Tables:     r.tables,
+		Cluster:    r.master.cluster,
+		Agents:     s.functions.agents,
+		IsFormer:   s.holders.IsFormer,
+		LastGroups: s.db.resolver(s.base).LastGroups,
+		Submit:     s.submit,
+		Clock:      s.clock,
+		Health:     r.health,
+		Log:        s.taskLog("Sources"),
 	}
 	return rolePart{
 		exchanges: []member.Exchange{end},

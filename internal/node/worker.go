@@ -48,6 +48,7 @@ var workerParts = []partBuilder{
 	(*roleRunner).workerUsedIDs,
 	(*roleRunner).workerAgentStates,
 	(*roleRunner).workerRemovedAgents,
+	(*roleRunner).workerEphemeral,
 	(*roleRunner).workerDataMoves,
 	(*roleRunner).workerHosts,
 	(*roleRunner).workerDrops,

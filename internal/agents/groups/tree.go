@@ -144,7 +144,7 @@ func (w *walker) directory(dir string) error {
 	}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
-		if !isMergeable(e.Name()) || len(name) > maxPath {
+		if !isMergeable(e.Name()) || name == ephemeralFile || len(name) > maxPath {
 			continue
 		}
 		if e.IsDir() {

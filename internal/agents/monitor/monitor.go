@@ -65,6 +65,8 @@ type Config struct {
 	RemoveAfter time.Duration
 	// Remove removes an agent and its key; see RemoveThrough.
 	Remove func(ctx context.Context, id agent.ID) error
+	// IsEphemeral accepts the agents that come and go without an event. It may be nil.
+	IsEphemeral func(agent.ID) bool
 	// Removed is called after Remove has succeeded. It may be nil.
 	Removed func(id agent.ID, name string)
 
@@ -96,6 +98,9 @@ func New(c Config) *Monitor {
 	c.Log = logging.OrDiscard(c.Log)
 	if c.Term == nil {
 		c.Term = func() (*ledger.Store, bool) { return nil, true }
+	}
+	if c.IsEphemeral == nil {
+		c.IsEphemeral = func(agent.ID) bool { return false }
 	}
 	m := &Monitor{
 		c:          c,
@@ -176,7 +181,10 @@ func (m *Monitor) wake(idleSince time.Time) time.Time {
 	return now
 }
 
-func (m *Monitor) reportRemoval(ctx context.Context, p listener.Peer) error {
+func (m *Monitor) reportRemoval(ctx context.Context, id agent.ID, p listener.Peer) error {
+	if m.c.IsEphemeral(id) {
+		return nil
+	}
 	return m.c.Events.Submit(ctx, []byte("1:"+location+"Agent removed: '"+p.Name+"-"+p.ShownAddress()+"'."))
 }
 

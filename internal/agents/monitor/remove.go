@@ -45,7 +45,7 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 		}
 		delete(m.waiting, id)
 		m.log.Info("Agent removed: it has been disconnected for too long", slog.String("agent", id.String()), slog.Duration("limit", m.c.RemoveAfter))
-		if err := m.reportRemoval(ctx, p); err != nil {
+		if err := m.reportRemoval(ctx, id, p); err != nil {
 			return err
 		}
 	}
@@ -73,11 +73,12 @@ func (m *Monitor) disconnectedFor(ctx context.Context, d time.Duration) ([]agent
 const removeTimeout = time.Minute
 
 // RemoveThrough returns a Config.Remove function that asks the installation's enrolment
-// daemon to remove an agent. The daemon may be this node or another program.
-func RemoveThrough(home string) func(ctx context.Context, id agent.ID) error {
+// daemon to remove an agent. The daemon may be this node or another program. With purge, the
+// agent leaves no line in client.keys, whatever the daemon's settings.
+func RemoveThrough(home string, purge bool) func(ctx context.Context, id agent.ID) error {
 	return func(ctx context.Context, id agent.ID) error {
 		answer, err := registrar.Ask(ctx, home, removeTimeout, enrolment.Message{
-			Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String()},
+			Function: enrolment.FunctionRemove, Arguments: enrolment.Arguments{ID: id.String(), Purge: purge},
 		})
 		if r := answer.Refusal; r != nil {
 			return fmt.Errorf("the enrolment service refused: error %d, %s", r.Code, r.Text)

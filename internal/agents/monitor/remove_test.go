@@ -41,7 +41,7 @@ func TestRemoveThrough(t *testing.T) {
 					return []byte(c.reply)
 				})
 			}()
-			if err := RemoveThrough(home)(t.Context(), 7); (err == nil) != c.ok {
+			if err := RemoveThrough(home, false)(t.Context(), 7); (err == nil) != c.ok {
 				t.Errorf("got error %v", err)
 			}
 			stop()

@@ -54,7 +54,8 @@ func (m *Monitor) send(ctx context.Context, due []agentdb.Disconnection) error {
 	}
 	for _, disconnection := range due {
 		p, status, err := m.lookUp(ctx, disconnection.ID)
-		if err == nil && m.c.Report && status == agent.Disconnected && !m.isInLedger(disconnection) {
+		isWatched := m.c.Report && !m.c.IsEphemeral(disconnection.ID)
+		if err == nil && isWatched && status == agent.Disconnected && !m.isInLedger(disconnection) {
 			text := "Agent disconnected: '" + p.Name + "-" + p.ShownAddress() + "'."
 			err = m.c.Events.Submit(ctx, []byte("1:"+p.Origin()+"->"+location+text))
 		}
@@ -160,7 +161,7 @@ func (m *Monitor) reportRemoved(ctx context.Context, isMaster bool) error {
 		}
 		p, _, err := m.lookUp(ctx, id)
 		if err == nil && p.ID == "" {
-			err = m.reportRemoval(ctx, was)
+			err = m.reportRemoval(ctx, id, was)
 		}
 		if err != nil {
 			return err

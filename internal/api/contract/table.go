@@ -689,6 +689,44 @@ var operations = []*Operation{
 		Actions: []string{"group:update_config"},
 	},
 	{
+		ID:     "setGroupEphemeral",
+		Method: "PUT",
+		Path:   "/groups/{group_id}/ephemeral",
+		Tag:    "Groups",
+		Params: []Param{
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "remove_after", In: "query", Required: true, Schema: Schema{Type: "string"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.groups", Function: "set_ephemeral", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "group_id", From: "group_id"},
+				{Name: "remove_after", From: "remove_after"},
+			}},
+		},
+		Actions: []string{"group:update_config", "agent:delete"},
+	},
+	{
+		ID:     "unsetGroupEphemeral",
+		Method: "DELETE",
+		Path:   "/groups/{group_id}/ephemeral",
+		Tag:    "Groups",
+		Params: []Param{
+			{Name: "group_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_sync", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.groups", Function: "unset_ephemeral", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "group_id", From: "group_id"},
+			}},
+		},
+		Actions: []string{"group:update_config"},
+	},
+	{
 		ID:     "listGroupFiles",
 		Method: "GET",
 		Path:   "/groups/{group_id}/files",

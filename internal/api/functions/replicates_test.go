@@ -9,7 +9,7 @@ import (
 // Every function that changes replicated state must report Replicates. Otherwise the master
 // would answer before the change is committed.
 func TestTable_WritersWaitForTheLedger(t *testing.T) {
-	verbs := []string{"add", "assign", "create", "delete", "edit", "remove", "set", "update", "upload"}
+	verbs := []string{"add", "assign", "create", "delete", "edit", "remove", "set", "unset", "update", "upload"}
 	others := map[string]bool{
 		"wazuh.manager.update_ossec_conf": false, "wazuh.security.wrapper_revoke_tokens": true,
 		"testudo.fleet.accept": true, "testudo.fleet.revoke": true,

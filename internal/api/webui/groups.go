@@ -36,9 +36,10 @@ type groupsData struct {
 
 // groupRow is a group with its files.
 type groupRow struct {
-	Name   string `json:"name"`
-	Agents int    `json:"count"`
-	Files  []fileRow
+	Name      string `json:"name"`
+	Agents    int    `json:"count"`
+	Ephemeral string `json:"ephemeral"` // after which time its agents are removed; empty for an ordinary group
+	Files     []fileRow
 }
 
 // groupPage is the answer of GET /groups.

@@ -133,6 +133,11 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 			err := get(ctx, "/agents", query, &answer)
 			return answer.Data.Items, err
 		},
+		Groups: func(ctx context.Context) ([]report.Group, error) {
+			var answer affected[report.Group]
+			err := get(ctx, "/groups", url.Values{"select": {"name"}, "limit": {"100000"}}, &answer)
+			return answer.Data.Items, err
+		},
 		Fleet:    h.fleetCaller(r),
 		Explain:  func(err error) string { return sentence(err.Error()) },
 		Progress: progress,

@@ -3,12 +3,14 @@ package agentcmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
+	"testudo/internal/ops/agentadmin"
 	"testudo/internal/platform/terminal"
 )
 
@@ -16,6 +18,7 @@ import (
 type Groups struct {
 	List   groupsListCmd   `cmd:"" default:"withargs" help:"List the groups with their agent and file counts."`
 	Add    groupsAddCmd    `cmd:"" help:"Add a group on the master."`
+	Set    groupsSetCmd    `cmd:"" help:"Make a group ephemeral, or ordinary again."`
 	Remove groupsRemoveCmd `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
 
@@ -56,10 +59,16 @@ func (c *groupsListCmd) Run(e *command.Env) error {
 		rows = append(rows, []string{g.Name, number(g.Agents), number(g.Files)})
 	}
 	columns := []terminal.Column{{Title: "group"}, {Title: "agents", Right: true}, {Title: "files", Right: true}}
+	if slices.ContainsFunc(list.Groups, func(g agentadmin.Group) bool { return g.Ephemeral != "" }) {
+		columns = append(columns, terminal.Column{Title: "ephemeral"})
+		for i, g := range list.Groups {
+			rows[i] = append(rows[i], cmp.Or(g.Ephemeral, "no"))
+		}
+	}
 	return e.PrintTable(columns, rows)
 }
 
-// groupFlags are the arguments shared by "groups add" and "groups remove".
+// groupFlags are the arguments of the commands that change a group.
 type groupFlags struct {
 	command.HomeFlag
 	command.RemoteFlags
@@ -67,8 +76,39 @@ type groupFlags struct {
 	JSON bool   `name:"json" help:"Write JSON."`
 }
 
+// Validate checks the syntax of the group name.
+func (c *groupFlags) Validate() error {
+	if err := agent.CheckGroupName(c.Name); err != nil && c.Name != "" {
+		return fmt.Errorf("%.64q: %w", c.Name, err)
+	}
+	return nil
+}
+
 // groupsAddCmd implements "testudo groups add".
-type groupsAddCmd struct{ groupFlags }
+type groupsAddCmd struct {
+	groupFlags
+	Ephemeral expiryFlag `placeholder:"TIME" help:"For machines that come and go: raise no alert when an agent falls silent, and remove it after this time, such as 1h."`
+}
+
+// expiryFlag is the value of --ephemeral.
+type expiryFlag struct{ groups.Expiry }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (f *expiryFlag) UnmarshalText(text []byte) (err error) {
+	if string(text) != "off" {
+		f.Expiry, err = groups.ParseExpiry(string(text))
+	}
+	return err
+}
+
+// describe returns a line that says what holds for a group with this expiry.
+func (f *expiryFlag) describe(group string) string {
+	if f.Expiry == 0 {
+		return "Group " + group + " isn't ephemeral: its agents raise an alert when they fall silent, and stay.\n"
+	}
+	return fmt.Sprintf("Group %s is ephemeral: its agents raise no alert when they fall silent, and are removed after %v. "+
+		"That doesn't apply to an agent that is in an ordinary group too.\n", group, f.Expiry)
+}
 
 // Validate checks that the name is allowed for a new group.
 func (c *groupsAddCmd) Validate() error {
@@ -88,26 +128,47 @@ func (c *groupsAddCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
+	var about string
+	if c.Ephemeral.Expiry > 0 {
+		if err := admin.SetExpiry(e.Ctx, c.Name, c.Ephemeral.Expiry); err != nil {
+			return fmt.Errorf("the group is added, but isn't ephemeral; 'testudo groups set' tries again: %w", err)
+		}
+		about = c.Ephemeral.describe(c.Name)
+	}
 	if c.JSON {
 		return command.WriteJSON(e.Out, struct {
 			Created   string `json:"created"`
 			Directory string `json:"directory,omitempty"`
-		}{c.Name, dir})
+			Ephemeral string `json:"ephemeral,omitempty"`
+		}{c.Name, dir, c.Ephemeral.String()})
 	}
 	where := cmp.Or(dir, layout.SharedDir+"/"+c.Name+" on the master")
-	return e.Print(fmt.Sprintf("Added group %s; its files are in %s.\n", c.Name, where))
+	return e.Print(fmt.Sprintf("Added group %s; its files are in %s.\n", c.Name, where) + about)
+}
+
+// groupsSetCmd implements "testudo groups set".
+type groupsSetCmd struct {
+	groupFlags
+	Ephemeral expiryFlag `required:"" placeholder:"TIME" help:"Raise no alert when an agent falls silent, and remove it after this time, such as 1h. 'off' ends that."`
+}
+
+// Run changes the group.
+func (c *groupsSetCmd) Run(e *command.Env) error {
+	admin, err := openAdmin(e, &c.RemoteFlags, c.HomeFlag)
+	if err != nil {
+		return err
+	}
+	if err := admin.SetExpiry(e.Ctx, c.Name, c.Ephemeral.Expiry); err != nil {
+		return err
+	}
+	if c.JSON {
+		return command.WriteJSON(e.Out, map[string]string{"changed": c.Name, "ephemeral": c.Ephemeral.String()})
+	}
+	return e.Print(c.Ephemeral.describe(c.Name))
 }
 
 // groupsRemoveCmd implements "testudo groups remove".
 type groupsRemoveCmd struct{ groupFlags }
-
-// Validate checks the syntax of the group name.
-func (c *groupsRemoveCmd) Validate() error {
-	if err := agent.CheckGroupName(c.Name); err != nil && c.Name != "" {
-		return fmt.Errorf("%.64q: %w", c.Name, err)
-	}
-	return nil
-}
 
 // Run removes the group and prints how many agents were in it.
 func (c *groupsRemoveCmd) Run(e *command.Env) error {

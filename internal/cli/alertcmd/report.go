@@ -98,12 +98,16 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 		}
 		return ctl.Items[report.Agent](node.Call(ctx, "listAgents", args))
 	}
+	listGroups := func(ctx context.Context) ([]report.Group, error) {
+		return ctl.Items[report.Group](node.Call(ctx, "listGroups", ctl.Args{"select": []string{"name"}, "limit": ctl.MaxPage}))
+	}
 	return report.Collect(ctx, report.Cluster{
 		Alerts:   alerts.Ask,
 		History:  node.InboxHistory,
 		Fleet:    node.Fleet,
 		Sources:  node.Sources,
 		Agents:   listAgents,
+		Groups:   listGroups,
 		Explain:  func(err error) string { return node.Advise(err).Error() },
 		Progress: showProgress(status),
 	}, scope)

@@ -1,5 +1,5 @@
 // Package filecheck validates synchronised files before a master distributes them:
-// client.keys, the ruleset, accepted vulnerabilities and the agent.conf of each group
+// client.keys, the ruleset, accepted vulnerabilities, and the agent.conf and expiry of each group
 // (docs/files.md#repair-a-file-that-is-held-back).
 package filecheck
 
@@ -10,6 +10,7 @@ import (
 	"path"
 	"strings"
 
+	"testudo/internal/agents/groups"
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/analysis/rules/geoip"
 	"testudo/internal/analysis/rules/ruleset"
@@ -55,7 +56,7 @@ func (c *Checker) Select() func(path string) bool {
 	c.oversized = nil
 	return func(file string) bool {
 		return file == layout.Keys || file == accepted.Path ||
-			isAgentConf(file) || c.isForeignMerged(file) ||
+			isAgentConf(file) || groups.IsExpiryPath(file) || c.isForeignMerged(file) ||
 			ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
 	}
 }
@@ -75,7 +76,7 @@ func (c *Checker) CheckSize(file string, size int64) error {
 	if file == accepted.Path {
 		return accepted.CheckSize(size)
 	}
-	if isAgentConf(file) {
+	if isAgentConf(file) || groups.IsExpiryPath(file) {
 		return agentConfSize(size)
 	}
 	if c.kindOf(file) == ruleset.Unused && !ruleset.IsGeoIP(file) {
@@ -107,6 +108,8 @@ func (c *Checker) Check(ctx context.Context, changes []*filesync.Change) {
 			_, change.Err = accepted.Parse(change.Content)
 		case isAgentConf(change.Path):
 			change.Err = AgentConf(change.Content)
+		case groups.IsExpiryPath(change.Path):
+			change.Err = groups.CheckExpiryFile(change.Path, change.Content)
 		case c.isForeignMerged(change.Path):
 			change.Err = checkMerged(change.Content)
 		case ruleset.IsGeoIP(change.Path):

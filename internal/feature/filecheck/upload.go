@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/agents/groups"
 	"testudo/internal/agents/vulnerability/accepted"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/rulexml"
@@ -69,6 +70,8 @@ func Edits(cfg *config.Config, files map[string][]byte) error {
 		switch content, kind := files[name], c.kindOf(name); {
 		case isAgentConf(name) && content != nil:
 			err = AgentConf(content)
+		case groups.IsExpiryPath(name) && content != nil:
+			err = groups.CheckExpiryFile(name, content)
 		case name == accepted.Path && content != nil:
 			_, err = accepted.Parse(content)
 		case kind == ruleset.List:

@@ -65,10 +65,12 @@ type Master struct {
 	Cluster  *fanout.Cluster
 	Agents   Agents
 	IsFormer func(agent.ID, agent.NameHash) bool // the id has passed to an agent with another name
-	Submit   func(ctx context.Context, message []byte) error
-	Clock    *trustedtime.Clock // may be nil
-	Health   *status.Board
-	Log      *slog.Logger
+	// LastGroups tells whether an agent is removed; see removedagents.Resolver. It may be nil.
+	LastGroups func(agent.ID, agent.NameHash) (groups []string, isRemoved bool)
+	Submit     func(ctx context.Context, message []byte) error
+	Clock      *trustedtime.Clock // may be nil
+	Health     *status.Board
+	Log        *slog.Logger
 
 	failures logging.Recurring
 	asking   sync.Mutex // one user's question at a time, because each holds the tables of all nodes
@@ -84,9 +86,19 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// snapshot asks all nodes for their tables.
+// snapshot asks all nodes for their tables. It leaves out the sources of removed agents, which nodes
+// list for days, so that they don't take the room of living ones.
 func (m *Master) snapshot(ctx context.Context) *snapshot {
-	return takeSnapshot(ctx, m.Cluster, m.answer)
+	c := takeSnapshot(ctx, m.Cluster, m.answer)
+	for id, s := range c.sources {
+		if !s.HasAgent() || m.LastGroups == nil {
+			continue
+		}
+		if _, isRemoved := m.LastGroups(s.Agent(), agent.HashName(s.AgentName)); isRemoved {
+			delete(c.sources, id)
+		}
+	}
+	return c
 }
 
 // lock locks m.mu, and adds a snapshot to the tracker. The first call opens the tracker, so that a takeover

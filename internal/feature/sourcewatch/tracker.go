@@ -134,13 +134,14 @@ func (in round) isRemoved(r *record) bool {
 // hasLostItsNode reports whether the source is a log of a node that has left the cluster.
 func (in round) hasLostItsNode(r *record) bool { return r.LocalTo != "" && in.nodes[r.LocalTo] == nil }
 
-// wouldHear reports whether a line of the source would have been noticed in this round.
+// wouldHear reports whether a line of the source would have been noticed in this round. It is false
+// for an ephemeral agent, whose sources may end at any time.
 func (in round) wouldHear(id string, r *record) bool {
 	switch {
 	case r.HasAgent():
 		a := in.agents[r.Agent()]
 		isAlive := a.IsActive && in.now.Sub(a.KeepAlive) < maxKeepAliveAge
-		return a.Name == r.AgentName && isAlive && in.wouldShow(a.Node, id, r.Source)
+		return a.Name == r.AgentName && isAlive && !a.IsEphemeral && in.wouldShow(a.Node, id, r.Source)
 	case r.LocalTo == "" && in.nodes[r.Node] == nil: // its node has left the cluster
 		return true
 	}

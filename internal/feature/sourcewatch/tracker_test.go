@@ -245,3 +245,15 @@ func TestTracker_DropsTheLogsOfAFormerNode(t *testing.T) {
 		t.Errorf("left: %v", c.tracker.records)
 	}
 }
+
+func TestTracker_EphemeralAgentHasNoSilentSources(t *testing.T) {
+	for isEphemeral, want := range map[bool]int{false: 1, true: 0} {
+		c := newCluster(t)
+		c.agent.IsEphemeral = isEphemeral
+		c.send(2*day, "a", file("/var/log/shop.log"))
+		c.wait(2 * time.Hour)
+		if len(c.alerts) != want {
+			t.Errorf("ephemeral: %t; got the alerts %q", isEphemeral, c.alerts)
+		}
+	}
+}

@@ -46,9 +46,9 @@ func rowOf(name string) string {
 // copiesOf says which nodes have a kind of state.
 func copiesOf(d *ledger.Declaration) string {
 	switch {
-	case d.Storage == ledger.NodeTable:
+	case d.Storage == ledger.NodeTable && !d.OnWorkers:
 		return "each node its own"
-	case d.Storage == ledger.OutsideLedger:
+	case d.Storage == ledger.NodeTable, d.Storage == ledger.OutsideLedger:
 		return "all nodes, outside the ledger"
 	case d.OnWorkers && d.Storage == ledger.MasterTable:
 		return "standbys; in part workers"

@@ -145,6 +145,7 @@ const (
 	MasterNeeded   Code = 2152 // the master is absent, or lacks the function
 	InvalidSilence Code = 2153
 	UnknownSilence Code = 2154
+	NotEphemeral   Code = 2160 // a group can't be made ephemeral
 
 	DataStale       Code = 2090 // an agent's data may be incomplete or outdated; Wazuh doesn't have this code
 	DataUnreachable Code = 2091 // an agent's node hasn't answered; Wazuh doesn't have this code

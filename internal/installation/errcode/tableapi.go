@@ -150,6 +150,7 @@ var apiCodes = map[Code]definition{
 	MasterNeeded:   {ClassBadRequest, "The master can't be asked for this change", "Nothing was changed. Run this on the master, or upgrade the master."},
 	InvalidSilence: {ClassBadRequest, "The silence is invalid", "Nothing was changed. 'testudo silences' lists the present silences."},
 	UnknownSilence: {ClassNotFound, "The silence doesn't exist", "It may have expired. 'testudo silences' lists the present ones."},
+	NotEphemeral:   {ClassBadRequest, "The group can't be made ephemeral", "Nothing was changed. Correct the time, or choose another group."},
 
 	NotScanned:        {ClassBadRequest, "The agent isn't scanned for vulnerabilities", "'testudo vulnerabilities' names the agents that aren't scanned, with the reasons."},
 	FeedRefused:       {ClassBadRequest, "The feed is refused", "The last good feed stays in use. 'testudo vulnerabilities feeds' shows it."},

@@ -41,7 +41,7 @@ func (s *apiGroups) list(ctx context.Context) (GroupList, error) {
 	}
 	list := make([]Group, len(all))
 	for i, g := range all {
-		list[i] = Group{Name: g.Name, Agents: &g.Count}
+		list[i] = Group{Name: g.Name, Agents: &g.Count, Ephemeral: g.Ephemeral}
 		if len(all) > maxCountedGroups {
 			continue
 		}

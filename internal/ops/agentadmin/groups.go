@@ -8,10 +8,13 @@ import (
 	"path/filepath"
 	"slices"
 
+	"testudo/internal/agents/db/removedagents"
+	"testudo/internal/agents/db/wdb"
 	"testudo/internal/agents/groups"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/spelling"
@@ -22,6 +25,8 @@ type Group struct {
 	Name   string `json:"name"`
 	Agents *int   `json:"agents"` // nil if the agent database is unavailable
 	Files  *int   `json:"files"`  // excluding merged.mg; nil if they weren't counted
+
+	Ephemeral string `json:"ephemeral,omitempty"` // a groups.Expiry; empty for an ordinary group
 }
 
 // GroupList holds the groups, sorted by name.
@@ -71,8 +76,56 @@ func (a *Admin) AddGroup(ctx context.Context, name string) (dir string, err erro
 	if way != ctl.ByFiles {
 		return "", a.node.Advise(a.node.CreateGroup(ctx, name))
 	}
-	err = a.editGroup(ctx, name, groups.Create)
+	err = a.editGroup(ctx, name, layout.SharedDir+"/"+name, func(root confine.Dir, name string) error {
+		return a.createGroup(ctx, root, name)
+	})
 	return filepath.Join(a.node.Where, layout.SharedDir, name), err
+}
+
+// createGroup creates a group's directory. A stopped node may never see that the group is new, so the
+// removed agents of an earlier group with this name leave it now.
+func (a *Admin) createGroup(ctx context.Context, root confine.Dir, name string) error {
+	if err := groups.Create(root, name); err != nil {
+		return err
+	}
+	if errcode.Has(a.node.Running(ctx), errcode.NotRunning) {
+		store := ledger.NewTables(ledger.Config{Home: root}).Store(removedagents.State)
+		removedagents.Open(ctx, store).ForgetGroup(ctx, name)
+	}
+	return nil
+}
+
+// dropGroupRow takes a removed group out of a running node's database. The node would do that a moment
+// later, but not if the group is added again first. removal is the result of groups.Remove.
+func (a *Admin) dropGroupRow(ctx context.Context, name string, removal error) {
+	if removal != nil && !errors.Is(removal, groups.ErrFilesLeft) {
+		return
+	}
+	if conn, err := wdb.ConnectHome(ctx, a.node.Where); err == nil {
+		defer conn.Close()
+		_ = conn.Do(ctx, "global delete-group "+name) // the node makes up for a failure
+	}
+}
+
+// SetExpiry makes a group ephemeral, or ordinary if expiry is 0.
+func (a *Admin) SetExpiry(ctx context.Context, name string, expiry groups.Expiry) error {
+	way, err := a.wayToGroups(ctx)
+	if err != nil {
+		return err
+	}
+	switch {
+	case way == ctl.ByFiles:
+		set := func(root confine.Dir, name string) error { return groups.SetExpiry(root, name, expiry) }
+		err = a.editGroup(ctx, name, groups.ExpiryPath(name), set)
+	case expiry == 0:
+		_, err = a.node.Call(ctx, "unsetGroupEphemeral", ctl.Args{"group_id": name})
+	default:
+		_, err = a.node.Call(ctx, "setGroupEphemeral", ctl.Args{"group_id": name, "remove_after": expiry.String()})
+	}
+	if errors.Is(err, groups.ErrNotFound) || errcode.Has(err, errcode.GroupAbsent) {
+		return a.unknownGroup(ctx, name)
+	}
+	return a.node.Advise(err)
 }
 
 // RemoveGroup removes a group and its files. It returns how many agents were in the group, or nil
@@ -84,7 +137,8 @@ func (a *Admin) RemoveGroup(ctx context.Context, name string) (members *int, err
 	}
 	members = a.groups.members(ctx, name)
 	if way == ctl.ByFiles {
-		err = a.editGroup(ctx, name, groups.Remove)
+		err = a.editGroup(ctx, name, layout.SharedDir+"/"+name, groups.Remove)
+		a.dropGroupRow(ctx, name, err)
 	} else {
 		err = a.node.Advise(a.node.RemoveGroup(ctx, name))
 	}
@@ -109,8 +163,8 @@ func (a *Admin) wayToGroups(ctx context.Context) (ctl.Way, error) {
 	return way, err
 }
 
-// editGroup changes a group's directory, and tells a running master's history that a command did.
-func (a *Admin) editGroup(ctx context.Context, name string, edit func(root confine.Dir, name string) error) error {
+// editGroup changes a path of a group, and tells a running master's history that a command did.
+func (a *Admin) editGroup(ctx context.Context, name, changed string, edit func(root confine.Dir, name string) error) error {
 	root, err := home.Open(a.node.Where)
 	if err != nil {
 		return fmt.Errorf("open the home: %w", err)
@@ -121,6 +175,6 @@ func (a *Admin) editGroup(ctx context.Context, name string, edit func(root confi
 		done() // the group's files may hold somebody's edits
 		return err
 	}
-	done(layout.SharedDir + "/" + name)
+	done(changed)
 	return nil
 }

@@ -78,7 +78,7 @@ func listGroups(dir string) ([]Group, error) {
 		if err != nil {
 			return nil, fmt.Errorf("count the files of group %s: %w", name, err)
 		}
-		list = append(list, Group{Name: name, Files: &files})
+		list = append(list, Group{Name: name, Files: &files, Ephemeral: groups.ExpiryOf(root, name).String()})
 	}
 	return list, nil
 }

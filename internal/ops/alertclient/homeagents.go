@@ -31,7 +31,7 @@ func (m memberships) Has(id agent.ID) bool {
 	return exists
 }
 
-func (m memberships) HasGroups(id agent.ID) bool { return len(m[id]) > 0 }
+func (m memberships) PresentGroups(id agent.ID) []string { return slices.Clone(m[id]) }
 
 // Visible implements alertsearch.Agents.
 func (h *homeAgents) Visible(ctx context.Context, _ rbac.Permissions, group string) (func(agent.ID) bool, error) {

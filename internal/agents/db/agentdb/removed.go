@@ -23,7 +23,7 @@ func (t *tx) noteRemoval(id agent.ID) {
 }
 
 // recordRemovals stores the transaction's removals before its commit. Until Store.endRemovals,
-// HasGroups is false for them, because a query may already miss their rows.
+// PresentGroups returns none for them, because a query may already miss their rows.
 func (t *tx) recordRemovals(ctx context.Context) {
 	if len(t.removals) == 0 || t.s.o.Removed == nil {
 		return
@@ -38,11 +38,13 @@ func (t *tx) recordRemovals(ctx context.Context) {
 
 func (s *Store) endRemovals() { s.leaving.Store(nil) }
 
-// HasGroups reports whether an agent exists and is in a group. It answers from memory.
-func (s *Store) HasGroups(id agent.ID) bool {
+// PresentGroups returns an agent's groups from memory. It returns none for an unknown agent.
+func (s *Store) PresentGroups(id agent.ID) []string {
 	if leaving := s.leaving.Load(); leaving != nil && (*leaving)[id] {
-		return false
+		return nil
 	}
-	r, _ := s.roster.get(id)
-	return r.grouped && r.group != ""
+	if r, _ := s.roster.get(id); r.grouped {
+		return splitGroups(r.group)
+	}
+	return nil
 }

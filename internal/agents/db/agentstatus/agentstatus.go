@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/agent"
@@ -66,6 +67,8 @@ type Config struct {
 	// Disconnected, if set, is called with the agents that have timed out. It must not
 	// block.
 	Disconnected func(ids []agent.ID)
+	// IsEphemeral accepts the agents that are expected to fall silent. It may be nil.
+	IsEphemeral func(agent.ID) bool
 	// IsWorker reports whether the node is a worker at the moment. nil means never.
 	IsWorker func() bool
 	Node     string // this node's name
@@ -86,6 +89,8 @@ type Tracker struct {
 	countFailures   logging.Recurring
 	fillFailures    logging.Recurring
 
+	isWarning atomic.Bool // condition is raised
+
 	mu     sync.Mutex
 	latest Counts
 }
@@ -98,6 +103,9 @@ func New(cfg Config) *Tracker {
 	cfg.Log = logging.OrDiscard(cfg.Log)
 	if cfg.IsWorker == nil {
 		cfg.IsWorker = func() bool { return false }
+	}
+	if cfg.IsEphemeral == nil {
+		cfg.IsEphemeral = func(agent.ID) bool { return false }
 	}
 	return &Tracker{cfg: cfg, log: cfg.Log, isWorker: cfg.IsWorker(), published: map[string]bool{}}
 }
@@ -143,10 +151,19 @@ func (t *Tracker) noteRole() (tookOver bool) {
 	if t.isWorker == t.cfg.IsWorker() {
 		return false
 	}
-	t.isWorker, t.connectedBefore = !t.isWorker, 0
-	t.cfg.Health.Clear(condition)
+	t.isWorker = !t.isWorker
+	t.endWarning()
 	return !t.isWorker
 }
+
+func (t *Tracker) endWarning() {
+	t.connectedBefore = 0
+	t.isWarning.Store(false)
+	t.cfg.Health.Clear(condition)
+}
+
+// HaveMostFallenSilent reports whether the Tracker warns of a mass timeout.
+func (t *Tracker) HaveMostFallenSilent() bool { return t.isWarning.Load() }
 
 // elsewhere returns the number of other nodes' agents that a worker's database shows as
 // connected; 0 on a master. These rows are copies, which only the master times out.
@@ -171,7 +188,7 @@ func (t *Tracker) fillTimes(ctx context.Context) {
 // node's health.
 func (t *Tracker) sweep(ctx context.Context) {
 	before := t.Latest()
-	n, err := t.Disconnect(ctx)
+	n, ephemeral, err := t.disconnect(ctx)
 	if ctx.Err() != nil {
 		return
 	}
@@ -182,11 +199,13 @@ func (t *Tracker) sweep(ctx context.Context) {
 		t.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", t.cfg.Silence))
 		t.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	present := before.connected() - t.elsewhere(before)
-	if n >= manySilent && n > present/2 {
+	watched := n - ephemeral
+	present := before.connected() - t.elsewhere(before) - ephemeral
+	if watched >= manySilent && watched > present/2 {
 		t.connectedBefore = present
+		t.isWarning.Store(true)
 		t.cfg.Health.Raise(condition,
-			fmt.Sprintf("%d of %d agents fell silent at about the same time.", n, present),
+			fmt.Sprintf("%d of %d agents fell silent at about the same time.", watched, present),
 			"Check that their nodes are running and that the network and any load balancer in front of them work.")
 	}
 	if err != nil {
@@ -196,22 +215,27 @@ func (t *Tracker) sweep(ctx context.Context) {
 	t.sweepFailures.Recovered(t.log, "Marking silent agents as disconnected works again.")
 }
 
-// Disconnect marks the agents that have been silent for too long as disconnected. It
-// returns their number, which is valid even if err isn't nil.
-func (t *Tracker) Disconnect(ctx context.Context) (n int, err error) {
+// disconnect marks the agents that have been silent for too long as disconnected. It
+// returns their number, and how many of them are ephemeral. Both are valid even if err isn't nil.
+func (t *Tracker) disconnect(ctx context.Context) (n, ephemeral int, err error) {
 	after := agent.Manager
 	for {
 		page, more, err := t.cfg.Source.DisconnectSilent(ctx, after, t.cfg.Silence, synced)
 		if err != nil {
-			return n, err
+			return n, ephemeral, err
 		}
 		var rows []struct {
 			ID agent.ID `json:"id"`
 		}
 		if err := json.Unmarshal(page, &rows); err != nil {
-			return n, fmt.Errorf("read disconnected agents: %w", err)
+			return n, ephemeral, fmt.Errorf("read disconnected agents: %w", err)
 		}
 		n += len(rows)
+		for _, row := range rows {
+			if t.cfg.IsEphemeral(row.ID) {
+				ephemeral++
+			}
+		}
 		if t.cfg.Disconnected != nil && len(rows) > 0 {
 			ids := make([]agent.ID, len(rows))
 			for i := range rows {
@@ -220,10 +244,10 @@ func (t *Tracker) Disconnect(ctx context.Context) (n int, err error) {
 			t.cfg.Disconnected(ids)
 		}
 		if !more {
-			return n, nil
+			return n, ephemeral, nil
 		}
 		if len(rows) == 0 || rows[len(rows)-1].ID <= after {
-			return n, fmt.Errorf("read disconnected agents: %w", errPages)
+			return n, ephemeral, fmt.Errorf("read disconnected agents: %w", errPages)
 		}
 		after = rows[len(rows)-1].ID
 	}

@@ -185,6 +185,18 @@ func TestRun_ManyFallSilent(t *testing.T) {
 	})
 }
 
+func TestRun_ManyEphemeralAgentsFallSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		board := status.NewBoard()
+		isEphemeral := func(id agent.ID) bool { return id > 5 }
+		c := startTracker(t, Config{Source: newFakeSource(40, "w1"), Silence: time.Minute, Health: board, IsEphemeral: isEphemeral})
+		advance(3 * time.Minute)
+		if len(board.All()) > 0 || c.Latest().ByState[agent.Disconnected] != 40 {
+			t.Errorf("conditions %+v; %v", board.All(), c.Latest().ByState)
+		}
+	})
+}
+
 // A re-elected master must not disconnect other nodes' agents before these nodes have had
 // time to report, even if the agents were about to time out in its database.
 func TestRun_PausesAfterATakeover(t *testing.T) {
@@ -276,7 +288,7 @@ func TestDisconnect_PagesThatDoNotAdvance(t *testing.T) {
 	db := newFakeSource(1, "")
 	db.stuck = true
 	c := New(Config{Source: db})
-	if n, err := c.Disconnect(t.Context()); !errors.Is(err, errPages) || n != 2 {
+	if n, _, err := c.disconnect(t.Context()); !errors.Is(err, errPages) || n != 2 {
 		t.Errorf("got %d, %v", n, err)
 	}
 }

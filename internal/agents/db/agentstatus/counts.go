@@ -56,8 +56,7 @@ func (t *Tracker) count(ctx context.Context) {
 	// agents is back to half of what it was. If agents have been removed since, half of
 	// all remaining agents is enough.
 	if t.connectedBefore > 0 && counts.connected()-t.elsewhere(counts) >= min(t.connectedBefore, counts.Total)/2 {
-		t.connectedBefore = 0
-		t.cfg.Health.Clear(condition)
+		t.endWarning()
 	}
 }
 

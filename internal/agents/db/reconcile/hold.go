@@ -86,7 +86,9 @@ func (d damage) String() string {
 // from gone, which lists the agents that are missing from client.keys. If some
 // deletions must wait (see holdTime), it logs that and raises a health condition.
 func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time) (released []agent.ID) {
-	wait := holdTime(d, r.cfg.IsMaster(), len(gone), known)
+	released, gone = r.splitEphemeral(d, gone)
+	all := len(released) + len(gone)
+	wait := holdTime(d, r.cfg.IsMaster(), len(gone), known-len(released))
 	if r.trusted && (d == intact || d == empty) {
 		wait = 0
 	}
@@ -99,7 +101,7 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 			longest = max(longest, since)
 		}
 	}
-	held := len(gone) - len(released)
+	held := all - len(released)
 	r.cfg.Metrics.Set(removalsHeldBack, float64(held), "agents")
 	if held == 0 {
 		r.cfg.Health.Clear(condAgents)
@@ -123,6 +125,21 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 	r.holding.Fail(r.log, level, line, slog.String("why", layout.Keys+" "+d.String()),
 		slog.Int("kept", held), slog.Int("known", known))
 	return released
+}
+
+// splitEphemeral returns the agents whose removal a worker needn't delay, and the others.
+func (r *Reconciler) splitEphemeral(d damage, gone []agent.ID) (ephemeral, others []agent.ID) {
+	if r.cfg.IsEphemeral == nil || r.cfg.IsMaster() || d != intact && d != empty {
+		return nil, gone
+	}
+	for _, id := range gone {
+		if r.cfg.IsEphemeral(id) {
+			ephemeral = append(ephemeral, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	return ephemeral, others
 }
 
 // holdGroups reports whether the removal of groups must be delayed, because their

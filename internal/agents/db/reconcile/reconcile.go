@@ -105,9 +105,12 @@ type Config struct {
 	// Expected returns the agents whose keys are about to arrive in client.keys. Their
 	// rows are kept. It may be nil.
 	Expected func() map[agent.ID]bool
-	Log      *slog.Logger
-	Metrics  *status.Registry
-	Health   *status.Board
+	// IsEphemeral accepts the agents that may all go at once. A worker doesn't take that for an
+	// accident. It may be nil.
+	IsEphemeral func(agent.ID) bool
+	Log         *slog.Logger
+	Metrics     *status.Registry
+	Health      *status.Board
 }
 
 // Reconciler keeps the agent database in sync with client.keys and etc/shared.

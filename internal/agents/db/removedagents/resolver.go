@@ -17,7 +17,7 @@ type Keys interface {
 // Rows answers questions about the agents in the database. agentdb.Store implements it.
 type Rows interface {
 	Has(id agent.ID) bool
-	HasGroups(id agent.ID) bool
+	PresentGroups(id agent.ID) []string
 }
 
 // Resolver tells whose an alert is, from the id and the name in it. The name 0 stands for the id's
@@ -28,8 +28,8 @@ type Resolver struct {
 	Rows  Rows // nil if the database is external
 }
 
-// LastGroups returns the groups that an agent had at its removal. isRemoved is false if there is no
-// record, or if the agent is back, as after a restore, and has groups again.
+// LastGroups returns the groups that an agent had at its removal. Without a record it returns nil and
+// false. If the agent is back, as after a restore, and has groups again, it returns those and false.
 func (r Resolver) LastGroups(id agent.ID, name agent.NameHash) (groups []string, isRemoved bool) {
 	holders := r.Table.Holders(id)
 	i := slices.IndexFunc(holders, func(a Agent) bool { return a.Name == name })
@@ -39,17 +39,21 @@ func (r Resolver) LastGroups(id agent.ID, name agent.NameHash) (groups []string,
 	if name == 0 && len(holders) == 1 && !r.Keys.IsFormer(id, holders[0].Name) {
 		i = 0
 	}
-	if i < 0 || r.isGrouped(id) && !r.Keys.IsFormer(id, name) {
+	if i < 0 {
 		return nil, false
+	}
+	if present, isBack := r.presentGroups(id); isBack && !r.Keys.IsFormer(id, name) {
+		return present, false
 	}
 	return strings.FieldsFunc(holders[i].Groups, func(c rune) bool { return c == ',' }), true
 }
 
-func (r Resolver) isGrouped(id agent.ID) bool {
+func (r Resolver) presentGroups(id agent.ID) (groups []string, exists bool) {
 	if r.Rows == nil {
-		return r.Keys.Has(id)
+		return nil, r.Keys.Has(id)
 	}
-	return r.Rows.HasGroups(id)
+	groups = r.Rows.PresentGroups(id)
+	return groups, len(groups) > 0
 }
 
 // IsFormer reports whether another agent has the id, or may have had it last. Permissions for the id

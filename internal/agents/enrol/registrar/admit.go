@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/agents/groups"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/layout"
@@ -271,6 +272,7 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	existing, err := m.state(ctx, old)
 	if h != nil {
 		switch {
+		case err == nil && existing.Known && m.wouldEndWatch(old, w): // so it isn't the same request again
 		case err != nil && m.rows.insertPending(old), err == nil && !connected(existing):
 			return verdict{replace: true}
 		case err == nil:
@@ -287,7 +289,17 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	existing.KeyHash = hash
 	now := time.Now()
 	replace, why := w.force.Decide(m.withTrustedTimes(m.sinceTakeover(old, existing), now), w.hash, now.Unix())
+	if replace && m.wouldEndWatch(old, w) {
+		return verdict{why: "it is watched, and the new agent asks only for ephemeral groups; remove it yourself if that is right"}
+	}
 	return verdict{replace: replace, why: why}
+}
+
+// wouldEndWatch reports whether an agent asks to replace a watched one, and to be ephemeral. An intruder
+// could so make a host disappear without an alert.
+func (m *Master) wouldEndWatch(old keystore.Entry, w candidate) bool {
+	isOwnWish := w.fromPort || w.fromWorker
+	return isOwnWish && m.cfg.IsEphemeral != nil && groups.ExpiryOf(m.cfg.Home, w.groups...) > 0 && !m.cfg.IsEphemeral(numericID(old))
 }
 
 // withTrustedTimes corrects an agent's times, so that a wrong clock neither gets it replaced early nor

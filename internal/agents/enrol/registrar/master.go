@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/keystore"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/trustedtime"
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/confine"
@@ -56,6 +57,9 @@ type MasterConfig struct {
 	Log           *slog.Logger
 	Metrics       *status.Registry
 	Health        *status.Board
+
+	// IsEphemeral accepts the agents whose silence raises no alert. It may be nil.
+	IsEphemeral func(agent.ID) bool
 
 	// Changed gets the changes that arrive through the port or a worker. The clients of the local
 	// socket, which are the API and the commands, know their users and make their own records. It may be nil.

@@ -84,6 +84,9 @@ type Events interface {
 
 // Config configures a Handler. The Sender is set separately, with Attach.
 type Config struct {
+	// IsEphemeral accepts the agents that stop without an event. It may be nil.
+	IsEphemeral func(agent.ID) bool
+
 	Store  Store
 	Files  Files
 	Groups Groups
@@ -206,7 +209,9 @@ func (h *Handler) Control(from listener.Peer, text []byte) {
 	case traffic.Shutdown:
 		h.c.Counts.Add(id, kind)
 		h.log.Debug(fmt.Sprintf("Agent %s sent HC_SHUTDOWN from '%s'", from.Name, from.Remote.Addr()))
-		h.reportStop(from)
+		if h.c.IsEphemeral == nil || !h.c.IsEphemeral(id) {
+			h.reportStop(from)
+		}
 		h.enqueue(id, from, change{kind: kind})
 	case traffic.Keepalive:
 		h.c.Counts.Add(id, kind)

@@ -212,6 +212,20 @@ func TestRun_EndsWithEverythingWritten(t *testing.T) {
 	})
 }
 
+func TestShutdown_OfAnEphemeralAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, _, events := newHandler(&fakeStore{})
+		h.c.IsEphemeral = func(id agent.ID) bool { return id == 1 }
+		stop := run(t, h)
+		h.Control(peer(1), []byte(shutdownText))
+		h.Control(peer(2), []byte(shutdownText))
+		stop()
+		if got := events.take(); len(got) != 1 || !strings.HasPrefix(got[0], "1:[002]") {
+			t.Errorf("got the events %q", got)
+		}
+	})
+}
+
 func TestKeepalive_WithoutGroup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := &fakeStore{sums: map[string]string{"default": "aa"}}

@@ -9,20 +9,21 @@ import (
 
 // Guess infers an agent's groups from the MD5 sum of its merged.mg. It compares the sum
 // with that of each single group's file, and then with the cached sums of combinations
-// of groups.
+// of groups. It never makes an agent ephemeral, because the agent chooses its sum.
 func (p *Pusher) Guess(sum string) (names []string, ok bool) {
 	all, err := groups.List(p.c.Home)
 	if err != nil {
 		return nil, false // the caller falls back to the default group
 	}
 	for _, name := range all {
-		if got, ok := p.Sum(name); ok && got == sum {
+		if got, ok := p.Sum(name); ok && got == sum && groups.ExpiryOf(p.c.Home, name) == 0 {
 			return []string{name}, true
 		}
 	}
 	for _, text := range p.sums.combinations() {
-		if got, ok := p.Sum(text); ok && got == sum {
-			return strings.Split(text, ","), true
+		names := strings.Split(text, ",")
+		if got, ok := p.Sum(text); ok && got == sum && groups.ExpiryOf(p.c.Home, names...) == 0 {
+			return names, true
 		}
 	}
 	return nil, false

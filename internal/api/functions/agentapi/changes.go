@@ -88,7 +88,7 @@ func NewChanges(cfg ChangeConfig) *Changes {
 
 // Functions returns the functions to register with the distributed API.
 func (x *Changes) Functions() []dapi.Function {
-	return slices.Concat(x.groupFunctions(), x.agentFunctions(), x.scanFunctions())
+	return slices.Concat(x.groupFunctions(), x.ephemeralFunctions(), x.agentFunctions(), x.scanFunctions())
 }
 
 func (x *Changes) groupFunctions() []dapi.Function {

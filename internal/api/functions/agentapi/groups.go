@@ -97,7 +97,7 @@ func (a *API) listGroups(ctx context.Context, c *dapi.Call, args groupsArgs) (*r
 		return nil, err
 	}
 	fields := []string{"name", "count", "mergedSum", "configSum"}
-	r.Items, r.Total, err = query.Items(&req, items, query.Rules{Sort: fields, Select: fields, Always: fields[:1]})
+	r.Items, r.Total, err = query.Items(&req, items, query.Rules{Sort: fields, Select: fields, Always: []string{"name", "ephemeral"}})
 	return r, err
 }
 
@@ -168,6 +168,9 @@ func (a *API) groupItems(ctx context.Context, wanted func(name string) bool, sum
 	for _, g := range list {
 		item := appendText([]byte(`{"name":`), []byte(g.name))
 		item = fmt.Appendf(item, `,"count":%d`, g.agents)
+		if expiry := groups.ExpiryOf(a.cfg.Home, g.name); expiry > 0 {
+			item = fmt.Appendf(item, `,"ephemeral":"%v"`, expiry)
+		}
 		for _, f := range []struct{ member, file string }{{"mergedSum", layout.MergedName}, {"configSum", confFile}} {
 			if sum == nil {
 				break

@@ -13,6 +13,8 @@ type Presence struct {
 	Name, Node string
 	IsActive   bool
 	KeepAlive  time.Time
+
+	IsEphemeral bool // all its groups are
 }
 
 // PresenceOf returns the presence of the agents in ids that exist. It returns nil if this node
@@ -23,11 +25,12 @@ func (a *API) PresenceOf(ctx context.Context, ids []agent.ID) (map[agent.ID]Pres
 	}
 	found := map[agent.ID]Presence{}
 	s := query.Statement{
-		SQL:     "SELECT id, name, node_name, connection_status, last_keepalive FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id",
-		Columns: 5,
+		SQL:     "SELECT id, name, node_name, connection_status, last_keepalive, `group` FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id",
+		Columns: 6,
 	}
+	isEphemeral := a.ephemeralTest()
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		found[agent.ID(r.Int64(0))] = readPresence(r)
+		found[agent.ID(r.Int64(0))] = readPresence(r, isEphemeral)
 		return nil
 	})
 	if err != nil {

@@ -46,8 +46,9 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 		"(SELECT group_concat(g.name) FROM belongs JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id), ifnull(version, '')"
 	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 7}
 	var records []Record
+	isEphemeral := a.ephemeralTest()
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		record := Record{ID: agent.ID(r.Int64(0)), Presence: readPresence(r), Version: string(r.AppendText(nil, 6))}
+		record := Record{ID: agent.ID(r.Int64(0)), Presence: readPresence(r, isEphemeral), Version: string(r.AppendText(nil, 6))}
 		if !r.Null(5) {
 			record.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
 		}
@@ -57,10 +58,13 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 	return records, dbError(err)
 }
 
-// readPresence reads the four columns after the id.
-func readPresence(r Row) Presence {
+// readPresence reads the five columns after the id.
+func readPresence(r Row, isEphemeral func(groups string) bool) Presence {
 	text := func(column int) string { return string(r.AppendText(nil, column)) }
-	return Presence{Name: text(1), Node: text(2), IsActive: text(3) == "active", KeepAlive: time.Unix(r.Int64(4), 0)}
+	return Presence{
+		Name: text(1), Node: text(2), IsActive: text(3) == "active", KeepAlive: time.Unix(r.Int64(4), 0),
+		IsEphemeral: isEphemeral(text(5)),
+	}
 }
 
 // HasGroup reports whether a group exists. It doesn't check permissions.

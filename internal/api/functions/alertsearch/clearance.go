@@ -41,7 +41,7 @@ func (s *Store) VisibleTo(ctx context.Context, p rbac.Permissions, group string)
 }
 
 // clearanceOf implements VisibleTo. It caches Agents.Visible, which is slow with many agents, but
-// sees each removal at once.
+// sees at once that an agent is removed or is back.
 func (s *Store) clearanceOf(ctx context.Context, p rbac.Permissions, group string) (clearance, error) {
 	return s.visible.get(ctx, string(p.JSON())+group, func(ctx context.Context) (clearance, error) {
 		isVisible, err := s.cfg.Agents.Visible(ctx, p, group)
@@ -58,7 +58,7 @@ func (s *Store) clearanceOf(ctx context.Context, p rbac.Permissions, group strin
 		}
 		return func(id agent.ID, name agent.NameHash) bool {
 			groups, isRemoved := s.cfg.Removed.LastGroups(id, name)
-			if !isRemoved {
+			if !isRemoved && groups == nil {
 				return isVisible(id) && !s.cfg.IsFormer(id, name)
 			}
 			groups = slices.DeleteFunc(groups, isDeleted)

@@ -107,6 +107,9 @@ func (in *inquiry) walk(ctx context.Context, batch agentapi.Range, visit func(*h
 		if in.Group != "" {
 			selected = membersOf(in.Group, selected)
 		}
+		if len(in.ids) == 0 {
+			selected = slices.DeleteFunc(slices.Clone(selected), hasLeft)
+		}
 		revealsSystems := in.System != "" && in.may.action == readChecks
 		if revealsSystems && !(right{in.call.Permissions, readInventory}).covers(selected...) {
 			return rbac.Denied(agentResource)
@@ -128,6 +131,9 @@ func (in *inquiry) walk(ctx context.Context, batch agentapi.Range, visit func(*h
 		batch.Limit *= 2
 	}
 }
+
+// hasLeft reports whether an agent is ephemeral and not active. An answer neither covers nor lacks it.
+func hasLeft(a agentapi.Record) bool { return a.IsEphemeral && !a.IsActive }
 
 // isOutOfReach reports whether this node answers alone, and the agent isn't its own.
 func (in *inquiry) isOutOfReach(a *agentapi.Record) bool {

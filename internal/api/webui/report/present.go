@@ -29,6 +29,9 @@ type Agent struct {
 	Seen             time.Time `json:"lastKeepAlive"`
 }
 
+// Group is a group of agents as the API lists it.
+type Group struct{ Name, Ephemeral string }
+
 // Facts is a section about the agents' present state.
 type Facts[R fleetapi.Row] struct {
 	Table[R]
@@ -48,13 +51,14 @@ func (c *collector) listAgents(ctx context.Context) (all []Agent, _ error) {
 	}
 }
 
-// addAgents finds the report's agents, and lists those that aren't active. The error is ErrNoMembers.
-func (c *collector) addAgents(ctx context.Context) error {
+// addAgents finds the report's agents, and lists those that aren't active, unless they are ephemeral.
+func (c *collector) addAgents(ctx context.Context) {
 	all, err := c.listAgents(ctx)
 	if err != nil {
 		c.Absent.Failure = c.ask.Explain(err)
-		return nil
+		return
 	}
+	isEphemeral := c.ephemeralTest(ctx)
 	c.members = map[string]bool{}
 	c.hidesNodes = true
 	var absent []Agent
@@ -64,18 +68,26 @@ func (c *collector) addAgents(ctx context.Context) error {
 			c.hidesNodes = false
 		case c.Group == "" || slices.Contains(a.Groups, c.Group):
 			c.members[a.ID] = true
-			if a.Status != "active" {
+			if a.Status != "active" && !isEphemeral(a) {
 				absent = append(absent, a)
 			}
 		}
 	}
 	c.Agents = len(c.members)
-	if c.Group != "" && c.Agents == 0 {
-		return ErrNoMembers
-	}
 	slices.SortStableFunc(absent, func(a, b Agent) int { return b.Seen.Compare(a.Seen) })
 	c.Absent.keep(absent, maxRows)
-	return nil
+}
+
+// ephemeralTest returns a test for the agents that are only in ephemeral groups.
+func (c *collector) ephemeralTest(ctx context.Context) func(Agent) bool {
+	groups, _ := c.ask.Groups(ctx) // a group that the user can't read counts as ordinary, so the report hides no agent
+	isEphemeral := map[string]bool{}
+	for _, g := range groups {
+		isEphemeral[g.Name] = g.Ephemeral != ""
+	}
+	return func(a Agent) bool {
+		return len(a.Groups) > 0 && !slices.ContainsFunc(a.Groups, func(name string) bool { return !isEphemeral[name] })
+	}
 }
 
 func askFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Question[R], permission string) (f Facts[R]) {

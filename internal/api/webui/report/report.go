@@ -35,6 +35,8 @@ type Cluster struct {
 	Sources func(ctx context.Context, match string) (source.List, error)
 	// Agents returns the AgentFields of the first agents, by ID, that match the API's parameter q.
 	Agents func(ctx context.Context, q string, limit int) ([]Agent, error)
+	// Groups returns the groups that the user may read.
+	Groups func(context.Context) ([]Group, error)
 	Fleet  fleetapi.Caller
 
 	Explain  func(error) string // turns an error of these functions into sentences
@@ -159,10 +161,12 @@ type collector struct {
 // error is ErrNoMembers or that of ctx.
 func Collect(ctx context.Context, cluster Cluster, scope Scope) (*Report, error) {
 	c := &collector{Report: &Report{Scope: scope}, ask: cluster}
-	if err := c.addAgents(ctx); err != nil {
-		return nil, cmp.Or(ctx.Err(), err)
-	}
+	c.addAgents(ctx)
 	c.addAlerts(ctx)
+	hasMembers := c.members == nil || c.Agents > 0 || c.Alerts.All > 0 // removed agents count by their alerts
+	if c.Group != "" && !hasMembers {
+		return nil, cmp.Or(ctx.Err(), ErrNoMembers)
+	}
 	c.addCompliance(ctx)
 	c.addClosings(ctx)
 	c.addIncidents(ctx)
