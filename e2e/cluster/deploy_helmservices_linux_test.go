@@ -95,7 +95,8 @@ func (k *kubelet) scaleDownWithBucket(values, bucket kubeObject, curl string) {
 // with its volume and without.
 func (k *kubelet) autoscale(curl string) {
 	const pod = "testudo-worker-0"
-	k.output("helm", "upgrade", "--reuse-values", "--set=workers.replicas=null", "testudo", packagingDir+"/helm")
+	gaps := k.awaitOutput("accepted", "alerts", "gaps") // of the lost volumes
+	k.output("helm", "upgrade", "--reuse-values", "--set=workers.autoscaled=true", "testudo", packagingDir+"/helm")
 	k.readObjects()
 	k.stop("testudo-0")
 	k.start("testudo-0")
@@ -115,5 +116,5 @@ func (k *kubelet) autoscale(curl string) {
 	}
 	k.awaitOutput("worker (ephemeral)", "ctl", "nodes")
 	k.awaitOutput("Everything is well", "status")
-	k.awaitOutput("No alerts are known to be gone", "alerts", "gaps")
+	k.awaitOutput(gaps, "alerts", "gaps")
 }

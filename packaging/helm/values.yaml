@@ -18,10 +18,11 @@ masters:
   tolerations: []
 
 workers:
-  replicas: 0 # null leaves the number to kubectl scale or an autoscaler
-  # Ephemeral workers leave the cluster by themselves when they stop, if the bucket has their alerts.
-  ephemeral: null # true or false; null means true if replicas is null, or with existingConfigMap
-  stopSeconds: 300 # the most that one gets to analyse, upload and deliver its backlog; it usually needs a few
+  replicas: 0 # null is like autoscaled, but --reuse-values ignores it
+  # true leaves the number to kubectl scale or an autoscaler. The workers are then ephemeral: one that
+  # stops leaves the cluster by itself, once the bucket has its alerts.
+  autoscaled: false
+  stopSeconds: 300 # the most that an ephemeral one gets to analyse, upload and deliver its backlog; it usually needs a few
   storage: 10Gi
   storageClass: ""
   resources:

@@ -43,11 +43,12 @@ tls.crt: {{ b64enc $pair.Cert }}
 tls.key: {{ b64enc $pair.Key }}
 {{- end -}}
 
-{{/* Non-empty if the workers are ephemeral: by default, whenever the master can't know their number. */}}
-{{- define "testudo.ephemeral" -}}
-{{- if kindIs "bool" .Values.workers.ephemeral -}}
-{{ ternary "true" "" .Values.workers.ephemeral }}
-{{- else if or (kindIs "invalid" .Values.workers.replicas) .Values.existingConfigMap -}}
-true
+{{/* Non-empty if the chart doesn't set the number of workers. */}}
+{{- define "testudo.autoscaled" -}}
+{{- if or .Values.workers.autoscaled (kindIs "invalid" .Values.workers.replicas) }}true{{ end -}}
 {{- end -}}
+
+{{/* Non-empty if the workers are ephemeral, because the master can't know their number. */}}
+{{- define "testudo.ephemeral" -}}
+{{- if or (include "testudo.autoscaled" .) .Values.existingConfigMap }}true{{ end -}}
 {{- end -}}

@@ -10,7 +10,7 @@ metadata:
   labels: {{- include "testudo.labels" . | nindent 4 }}
 data:
   testudo.yaml: {{ with .Values.settings }}{{ printf "%s\n" (toYaml .) | toJson }}{{ else }}"# No settings. An empty file would be held back.\n"{{ end }}
-  {{- if not (or (kindIs "invalid" .Values.workers.replicas) (include "testudo.ephemeral" .)) }}
+  {{- if not (include "testudo.autoscaled" .) }}
   worker-pods: "{{ $name }}-worker {{ int .Values.workers.replicas }}" # the master forgets further ones
   {{- end }}
   {{- range $path, $content := .Values.files }}

@@ -18,7 +18,7 @@ metadata:
   name: {{ $set }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  {{- if not (kindIs "invalid" $values.replicas) }}
+  {{- if or $eligible (not (include "testudo.autoscaled" $)) }}
   replicas: {{ int $values.replicas }}
   {{- end }}
   serviceName: {{ $name }}-nodes
