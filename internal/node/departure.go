@@ -141,3 +141,22 @@ func (n *instance) watchAgents() (staying func() int) {
 		return len(ids)
 	}
 }
+
+// revoked returns the nodes whose identity has ended, and whose name no other node has taken.
+func (m *masterRole) revoked() map[string]bool {
+	revoked := m.authority.Former()
+	for _, name := range m.sharedKey.Users() {
+		delete(revoked, name)
+	}
+	return revoked
+}
+
+// isFormer returns roster.Sources.IsFormer. It rests on tables that a restore keeps. The record of alerts
+// also knows of the nodes without an identity, and of those whose revocation the register has dropped.
+func (m *masterRole) isFormer(ctx context.Context) func(name string) bool {
+	revoked, keyUsers := m.revoked(), m.sharedKey.Users()
+	return func(name string) bool {
+		mayConnect := m.authority.HasIssued(name) || slices.Contains(keyUsers, name)
+		return revoked[name] || !mayConnect && m.coverage.HadLeft(ctx, name)
+	}
+}

@@ -20,7 +20,7 @@ func (s *roleRunner) masterHAProxy(_ context.Context, r *role) (rolePart, error)
 		log.Warn("The master takes no agents: " + haproxy.NoAgentPort + ".")
 	}
 	r.master.haproxy = haproxy.New(haproxy.Config{
-		Settings: settings, Home: s.cfg.Home, Self: s.cfg.Cluster.NodeName, Cluster: s.balanced(r), Former: r.master.former,
+		Settings: settings, Home: s.cfg.Home, Self: s.cfg.Cluster.NodeName, Cluster: s.balanced(r), Former: r.master.revoked,
 		Grace: s.cfg.Intervals.Worker.ConnectionRetry + 2*time.Second, Log: log, Health: r.health, Metrics: s.metrics,
 	})
 	return rolePart{lateTasks: []task{{"HAProxy", r.master.haproxy.Run}}}, nil

@@ -166,7 +166,7 @@ func (s *roleRunner) admitWorkers(ctx context.Context, r *role, exchanges []memb
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: s.log, Metrics: s.metrics, Descriptors: s.budget,
 	}, exchanges...)
-	m.cluster.Expected = s.files.roster.Expect(ctx, m.member, roster.Sources{Members: s.election.members, Registered: m.registered(lease), Former: m.former()})
+	m.cluster.Expected = s.files.roster.Expect(ctx, m.member, roster.Sources{Members: s.election.members, Registered: m.registered(lease), IsFormer: m.isFormer(ctx)})
 	if m.listener == nil {
 		if m.listener, err = member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port))); err != nil {
 			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/reference/log-lines.md)
@@ -202,15 +202,6 @@ func (m *masterRole) registered(lease ledger.Lease) []string {
 		return slices.Concat(m.coverage.Inherited(), sorted.Keys(m.authority.Ephemerals()))
 	}
 	return slices.Concat(m.authority.Joined(), m.sharedKey.Users())
-}
-
-// former returns the nodes that have left or were revoked, and whose name no other node has taken.
-func (m *masterRole) former() map[string]bool {
-	former := m.authority.Former()
-	for _, name := range m.sharedKey.Users() {
-		delete(former, name)
-	}
-	return former
 }
 
 // members returns the connected workers.

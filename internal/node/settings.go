@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/transport/member"
@@ -84,8 +85,11 @@ func (s *roleRunner) masterScale(_ context.Context, r *role) (rolePart, error) {
 		return rolePart{}, nil
 	}
 	scale := mounted.Scale{
-		Dirs:   s.options.Mounted,
-		Absent: r.master.absent,
+		Dirs: s.options.Mounted,
+		Absent: func() []member.Departure { // an ephemeral worker that couldn't leave must stay a problem
+			ephemeral := r.master.authority.Ephemerals()
+			return slices.DeleteFunc(r.master.absent(), func(d member.Departure) bool { return ephemeral[d.Name].Name != "" })
+		},
 		Forget: r.master.diagnosis.ForgetNode,
 		Log:    s.taskLog("Settings"),
 	}

@@ -78,3 +78,13 @@ func (m *Master) HasMarkedLeft(ctx context.Context, node string, key identity.Fi
 	}
 	return bucket.HasLeft(ctx, node, string(key))
 }
+
+// HadLeft reports whether the stored records show that a node doesn't belong to the cluster. It is
+// false if there are none, or some may be missing.
+func (m *Master) HadLeft(ctx context.Context, node string) bool {
+	isWhole := m.caveat(ctx).Text == ""
+	m.saving.Lock()
+	defer m.saving.Unlock()
+	r := m.saved[node]
+	return isWhole && len(m.saved) > 0 && (r == nil || r.HasLeft)
+}

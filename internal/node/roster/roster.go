@@ -38,9 +38,9 @@ type Roster struct {
 type Sources struct {
 	Members    func() []replica.Member // the current members of the election
 	Registered []string                // the nodes that earlier masters have admitted, and none has forgotten
-	// Former has the nodes that are gone for good. They are still stored after a restore, or after a
-	// crash in the middle of their removal.
-	Former map[string]bool
+	// IsFormer reports whether a node is gone for good. It is still stored after a restore, or after a
+	// crash in the middle of its removal.
+	IsFormer func(name string) bool
 }
 
 // Expect tells a new master which nodes to expect, and returns the value of fanout.Cluster.Expected.
@@ -66,7 +66,7 @@ func (r Roster) earlierWorkers(ctx context.Context, from Sources) []member.Depar
 		r.Log.Warn("Can't read the list of known workers; workers that don't reconnect won't be reported.", "error", err)
 	}
 	stored = slices.DeleteFunc(stored, func(s filestate.NodeState) bool {
-		isFormer := from.Former[s.Node] && s.Node != r.Self
+		isFormer := s.Node != r.Self && from.IsFormer(s.Node)
 		if isFormer {
 			r.States.Forget(s.Node)
 		}

@@ -40,7 +40,7 @@ func TestExpect(t *testing.T) {
 	cluster.Expected = r.Expect(t.Context(), master, Sources{
 		Members:    func() []replica.Member { return members },
 		Registered: []string{"promoted", "w1", "w2", "w3"},
-		Former:     map[string]bool{"z": true},
+		IsFormer:   func(name string) bool { return name == "z" },
 	})
 	members = append(members, replica.Member{Name: "later"})
 	if names := cluster.Names(); !slices.Equal(names, []string{"promoted", "later", "w1", "w2", "w3"}) {
