@@ -80,9 +80,11 @@ var ErrNotNeeded = errors.New("the node needs no new identity")
 // errRetry marks a failure that a change of the master can cause.
 var errRetry = errors.New("the cluster may have no master at the moment")
 
+const checkPort = "check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master"
+
 // errPortClosed marks a refused connection. A master closes its port for a moment when the first
 // standby begins the election.
-var errPortClosed = errors.New("check that it runs and that its port is open, or make a token with 'testudo ctl invite --address HOST' on the master")
+var errPortClosed = errors.New(checkPort)
 
 // errUnreachable begins the error of a join that has reached no master.
 var errUnreachable = errors.New("can't reach the master")
@@ -216,5 +218,5 @@ func unreachable(addresses []string, failures []error, standing bool) error {
 	if errors.Is(errors.Join(failures...), syscall.ECONNREFUSED) {
 		return fmt.Errorf("%w; %w", err, errPortClosed)
 	}
-	return fmt.Errorf("%w; %s", err, errPortClosed.Error())
+	return fmt.Errorf("%w; %s", err, checkPort)
 }
