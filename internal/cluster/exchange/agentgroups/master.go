@@ -178,8 +178,11 @@ func (m *Master) left(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.workers, c)
-	if len(m.away) >= maxAway { // most of them have left for good; the others then count as new
-		clear(m.away)
+	for name := range m.away { // most of a full table have left for good; one that returns counts as new
+		if len(m.away) < maxAway {
+			break
+		}
+		delete(m.away, name)
 	}
 	m.away[c.s.Name()] = c.newest()
 	wakeup.Notify(m.progress)
