@@ -121,6 +121,7 @@ func (s *Spool) createInbox() error {
 // Receive moves waiting datagrams from a socket to the inbox. If there are none, the error is
 // EAGAIN. Call StoreReceived before each Receive, and both on one goroutine.
 func (s *Spool) Receive(fd uintptr) error {
+	s.awaitDisk()
 	switch _, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, fd, uintptr(unsafe.Pointer(&s.inbox().headers)), inboxSlots, unix.MSG_DONTWAIT, 0, 0); errno { //nolint:gosec // the kernel fills the headers
 	case 0, unix.EINTR:
 		return nil

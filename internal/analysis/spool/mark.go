@@ -95,6 +95,17 @@ func (m *mark) noteSegment(g *segment, state byte) {
 	_, _ = m.file.WriteAt([]byte{state}, markSize+int64(g.number)) // a full disk must not stop events for the sake of a report
 }
 
+// awaitDisk waits while the disk takes no writes. Call it before storing into a mapped file;
+// see diskwatch.Gate.
+func (s *Spool) awaitDisk() { s.gate.Pass(s.mark.touch) }
+
+// touch rewrites the last byte of the padding.
+func (m *mark) touch() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, _ = m.file.WriteAt([]byte{'\n'}, markSize-1) // only the wait matters
+}
+
 // sync writes the file to disk, if it exists yet.
 func (m *mark) sync() error {
 	m.mu.Lock()

@@ -30,5 +30,6 @@ func (s *Spool) EndReplay(event Ticket) {
 func (s *Spool) changeState(event Ticket, change func(*byte)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.awaitDisk()
 	_ = guard(func() { change(&s.segments[event.segment].data[event.offset]) }) // the commit retires a broken segment
 }

@@ -102,6 +102,7 @@ func (s *Spool) retire(g *segment) {
 // holds s.mu.
 func (s *Spool) finish(tickets ...Ticket) {
 	for rest := tickets; len(rest) > 0; {
+		s.awaitDisk()
 		err := guard(func() {
 			for ; len(rest) > 0; rest = rest[1:] {
 				s.segments[rest[0].segment].data[rest[0].offset] = isFinished

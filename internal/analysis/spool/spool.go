@@ -17,6 +17,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
@@ -58,7 +59,8 @@ type Spool struct {
 	maintaining sync.Mutex // held while segments are synced or unmapped; lock it before mu
 	commits     commitLog
 	mark        mark
-	inboxData   []byte // mapping of an inbox; nil until it is needed
+	gate        diskwatch.Gate // see awaitDisk
+	inboxData   []byte         // mapping of an inbox; nil until it is needed
 
 	mu        sync.Mutex
 	isClosed  bool

@@ -30,6 +30,7 @@ func (s *Spool) store(from *origin, lane int, records []record) bool {
 	if g == nil {
 		return false
 	}
+	s.awaitDisk()
 	for i := range records {
 		records[i].ticket.sequence = s.next
 		s.next++

@@ -125,6 +125,9 @@ var rows = []Row{
 	{RecordsDir, LeftOut, TreeToNode},
 	{OfflineWrites, LeftOut, ToNode},
 	{Reserve, LeftOut, ToNode},
+	{DiskProbe, LeftOut, ToNode},
+	{"*/" + DiskProbe, LeftOut, ToNode},
+	{"*/*/" + DiskProbe, LeftOut, ToNode},
 	{UpgradesDir, LeftOut, TreeToNode},
 	{UnpackedLogs, LeftOut, ToNode},
 	{DatabaseDir + "/testudo-rewrite-*", LeftOut, ToNode}, // of package atomicfile, which can't import this one

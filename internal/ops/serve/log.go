@@ -19,6 +19,7 @@ func (r *runner) openLog() (err error) {
 		Path:    filepath.Join(r.Config.Home, layout.ClusterLog),
 		Archive: filepath.Join(r.Config.Home, layout.ClusterLogDir),
 		Stderr:  r.LogToStderr,
+		MayHang: true,
 		JSON:    inJSON,
 		Level:   &r.level,
 		Count:   func(level string) { r.metrics.Inc(node.LogLines, level) },

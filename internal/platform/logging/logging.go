@@ -55,7 +55,11 @@ type Options struct {
 	// Mode is the mode of the log file; 0 means 0660.
 	Mode os.FileMode
 
-	// Report, if set, receives the errors of rotation instead of this log.
+	// MayHang keeps an output that hangs from holding up the callers. Up to 1 MiB of lines then wait
+	// in memory. While the file hangs, they go to standard error too.
+	MayHang bool
+
+	// Report, if set, receives the errors of rotation and the number of dropped lines instead of this log.
 	Report *slog.Logger
 
 	// Count, if set, is called with the level of each record written. It must be fast
@@ -71,6 +75,8 @@ type Log struct {
 	o      Options
 	logger *slog.Logger
 	wake   chan struct{} // signals Run that a rotated file needs compressing
+
+	toFile, toStderr queue // used with Options.MayHang
 
 	mu       sync.Mutex
 	file     *os.File  // nil when there is no path, or when closed
@@ -88,6 +94,9 @@ func Open(o Options) (*Log, error) {
 		o.Mode = 0o660
 	}
 	l := &Log{o: o, wake: make(chan struct{}, 1)}
+	l.toFile.write = l.writeFile
+	l.toFile.dropped = l.reportDropped
+	l.toStderr.write = writeStderr
 	if o.Path != "" {
 		file, boundary, err := openFile(o)
 		if err != nil {
@@ -119,9 +128,11 @@ func (l *Log) Reopen() error {
 	return l.reopenLocked()
 }
 
-// Close closes the file. Later records go to standard error if Options.Stderr is set,
+// Close writes the waiting lines, and closes the file. Later records go to standard error if Options.Stderr is set,
 // and are discarded otherwise.
 func (l *Log) Close() error {
+	l.toFile.wait()
+	l.toStderr.wait()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file == nil {
@@ -141,12 +152,34 @@ func (l *Log) writeLine(line []byte) error {
 	if l.o.Rewrite != nil {
 		line = []byte(l.o.Rewrite(string(line)))
 	}
+	isWritten, err := l.writeTo(&l.toFile, line)
+	// Fall back to standard error: the operator needs the log most when the disk is full or hangs.
+	if l.o.Stderr || !isWritten || err != nil {
+		_, _ = l.writeTo(&l.toStderr, line) // if standard error is closed, there is nowhere to report that
+	}
+	return err
+}
+
+func (l *Log) writeTo(output *queue, line []byte) (isWritten bool, err error) {
+	if l.o.MayHang {
+		return output.add(line)
+	}
+	return true, output.write(line)
+}
+
+func (l *Log) reportDropped(lines int) {
+	cmp.Or(l.o.Report, l.logger).Warn("Log lines were dropped while their file hung; standard error may have them.",
+		slog.String("file", l.o.Path), slog.Int("lines", lines))
+}
+
+func writeStderr(line []byte) error {
+	_, err := os.Stderr.Write(line)
+	return err
+}
+
+func (l *Log) writeFile(line []byte) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.o.Stderr {
-		// Ignore the error: if standard error is closed, there is nowhere to report that.
-		_, _ = os.Stderr.Write(line)
-	}
 	if l.file == nil {
 		return nil
 	}
@@ -156,13 +189,7 @@ func (l *Log) writeLine(line []byte) error {
 	if now := time.Now(); l.o.Archive != "" && l.dueLocked(now) {
 		l.rotateLocked(now)
 	}
-	err := l.appendLocked(line)
-	if err != nil && !l.o.Stderr {
-		// Fall back to standard error: the operator needs the log most when the disk is
-		// full.
-		_, _ = os.Stderr.Write(line)
-	}
-	return err
+	return l.appendLocked(line)
 }
 
 func (l *Log) appendLocked(line []byte) error {

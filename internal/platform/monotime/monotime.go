@@ -33,6 +33,9 @@ func (t *Time) Load() time.Time {
 	return time.Time{}
 }
 
+// Age returns the time since the stored one, or since the start of the process if none is stored.
+func (t *Time) Age() time.Duration { return time.Since(origin) - time.Duration(t.sinceOrigin.Load()) }
+
 // Step returns how far the wall clock jumped between two results of time.Now, not
 // counting the time that really elapsed. It is negative if the clock was set back.
 func Step(from, to time.Time) time.Duration { return to.Round(0).Sub(from.Round(0)) - to.Sub(from) }

@@ -10,6 +10,8 @@ import (
 
 	"zombiezen.com/go/sqlite"
 	"zombiezen.com/go/sqlite/sqlitex"
+
+	"testudo/internal/platform/diskwatch"
 )
 
 // DB is an open database. It is safe for concurrent use.
@@ -26,6 +28,8 @@ type DB struct {
 	writer  chan *Conn  // holds the write connection while it is idle
 	level   Synchronous // the write connection's durability setting; only the holder of that connection may use it
 	readers chan *Conn  // pool of read connections; a nil entry hasn't been opened yet
+
+	gate diskwatch.Gate // see awaitDisk
 
 	protector atomic.Pointer[protector] // nil unless Protect was called
 	watching  sync.WaitGroup
@@ -94,6 +98,7 @@ func (db *DB) Read(ctx context.Context, fn func(*Conn) error) error {
 		return err
 	}
 	defer func() { db.readers <- c }()
+	db.awaitDisk()
 	return db.transact(ctx, c, "BEGIN", fn)
 }
 
@@ -201,6 +206,7 @@ func (db *DB) takeWriter(ctx context.Context) (c *Conn, err error) {
 	case <-db.closing.Done():
 		return nil, ErrClosed
 	}
+	db.awaitDisk()
 	err = context.Cause(ctx)
 	if p := db.protector.Load(); p != nil && err == nil {
 		c, err = db.repair(p, c)

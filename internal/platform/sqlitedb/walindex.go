@@ -69,3 +69,13 @@ func checkpointRunning(index *os.File) bool {
 	lock := unix.Flock_t{Type: unix.F_WRLCK, Start: checkpointLockOffset, Len: 1}
 	return unix.FcntlFlock(index.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
 }
+
+// awaitDisk waits while the database's file system is frozen. Call it before a transaction, because
+// even a reader stores into the mapped -shm file; see diskwatch.Gate.
+func (db *DB) awaitDisk() {
+	if db.immutable {
+		return
+	}
+	// Deleting a file that doesn't exist waits like a write, but changes nothing.
+	db.gate.Pass(func() { _ = unix.Unlink(db.o.Path + "-none") })
+}

@@ -4,6 +4,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/syncmap"
 )
 
@@ -17,6 +18,7 @@ type Registry struct {
 	mu         sync.Mutex // guards the fields below, and additions to families
 	byName     map[string]*family
 	components []component
+	disks      *diskwatch.Watch // may be nil
 }
 
 // NewRegistry returns a registry whose metric names begin with namespace and an underscore.

@@ -1,14 +1,20 @@
 package status
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"reflect"
+	"slices"
+
+	"testudo/internal/platform/diskwatch"
 )
 
 type component struct {
 	name string
 	read func() any
+	// guard keeps a read that is stuck behind a disk from holding up the other components.
+	guard *diskwatch.Guard
 	// typedNil is a nil pointer to the type that read returns. With a reflect.Type here, every package
 	// that can reach a Registry would compile reflect's generic iterators.
 	typedNil any
@@ -25,7 +31,22 @@ func snapshotType(c component) reflect.Type { return reflect.TypeOf(c.typedNil).
 func Publish[T any](r *Registry, name string, snapshot func() T) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.components = append(r.components, component{name, func() any { return snapshot() }, (*T)(nil)})
+	r.components = append(r.components, component{name, func() any { return snapshot() }, new(diskwatch.Guard), (*T)(nil)})
+}
+
+// UseWatch makes r leave out the components whose snapshots are stuck while a disk of w doesn't answer.
+func (r *Registry) UseWatch(w *diskwatch.Watch) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.disks = w
+}
+
+// read returns a component's snapshot, or false if it is stuck.
+func (r *Registry) read(c component) (snapshot any, ok bool) {
+	r.mu.Lock()
+	disks := r.disks
+	r.mu.Unlock()
+	return diskwatch.Call(disks, c.guard, diskwatch.Moment, c.read)
 }
 
 func (r *Registry) published() []component {
@@ -39,14 +60,15 @@ func (r *Registry) published() []component {
 
 // Snapshots returns the current snapshot of each component whose snapshot type
 // implements the interface I, in the order in which they were published. It doesn't
-// read the other components, and leaves out nil pointers.
+// read the other components, and leaves out nil pointers and stuck snapshots.
 func Snapshots[I any](r *Registry) (snapshots []I) {
 	for _, c := range r.published() {
 		typ := snapshotType(c)
 		if !typ.Implements(reflect.TypeFor[I]()) {
 			continue
 		}
-		if s, ok := c.read().(I); ok && (typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
+		snapshot, _ := r.read(c)
+		if s, ok := snapshot.(I); ok && (typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
 			snapshots = append(snapshots, s)
 		}
 	}
@@ -54,11 +76,17 @@ func Snapshots[I any](r *Registry) (snapshots []I) {
 }
 
 // MarshalJSON returns the snapshots of all components as one object, in the order of
-// publication.
+// publication. The key "stuck" lists those that wait for a disk; see UseWatch.
 func (r *Registry) MarshalJSON() ([]byte, error) {
 	object := []byte{'{'}
-	for _, c := range r.published() {
-		text, err := json.Marshal(c.read())
+	var stuck []string
+	last := component{name: "stuck", read: func() any { return stuck }, guard: new(diskwatch.Guard), typedNil: &stuck}
+	for _, c := range slices.Concat(r.published(), []component{last}) {
+		snapshot, ok := r.read(c)
+		if !ok {
+			stuck = append(stuck, cmp.Or(c.name, snapshotType(c).Name()))
+		}
+		text, err := json.Marshal(snapshot)
 		switch {
 		case err != nil:
 			return nil, fmt.Errorf("encode the snapshot %s: %w", snapshotType(c), err)

@@ -42,7 +42,7 @@ func openAccessLog(cfg *Config) (*accessLog, error) {
 		}
 		return logging.Open(logging.Options{
 			Path: filepath.Join(cfg.Dir, path), Archive: filepath.Join(cfg.Dir, audit.ArchiveDir), MaxSize: settings.MaxBytes(),
-			Report: cfg.Log,
+			MayHang: true, Report: cfg.Log,
 		})
 	}
 	var err error

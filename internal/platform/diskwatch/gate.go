@@ -1,0 +1,28 @@
+package diskwatch
+
+import (
+	"time"
+
+	"testudo/internal/platform/monotime"
+)
+
+// trustTime is how long a write that has returned vouches for its file system. A freeze stops system
+// calls some milliseconds before it stops page faults.
+const trustTime = time.Millisecond
+
+// Gate stands before stores into a mapped file. A goroutine that waits for the disk in a page fault
+// keeps its processor, so the next garbage collection stops the whole process until the disk returns.
+// The Gate makes it wait in a system call instead. The zero value is ready to use, and is safe for
+// concurrent use.
+type Gate struct {
+	passed monotime.Time
+}
+
+// Pass calls write, unless another call has just returned. write must make a system call that waits
+// while the file system takes no writes.
+func (g *Gate) Pass(write func()) {
+	if g.passed.Age() > trustTime {
+		write()
+		g.passed.Store(time.Now())
+	}
+}
