@@ -70,6 +70,9 @@ type conn struct {
 	lastEvents   time.Time         // when events were last read; see coalesce
 	lastStallAck time.Time         // when ackIfStalled last sent an ack
 
+	reading sync.Mutex // held while the socket is read; guards rescued
+	rescued []byte     // taken from the socket, but not handled yet; see rescue
+
 	agent        atomic.Pointer[agentState] // set by the first authenticated message
 	peeked       atomic.Int32               // bytes that receive has returned, but that are still in the socket
 	heard        atomic.Bool                // the peer has sent something
@@ -102,7 +105,12 @@ var errWouldBlock = errors.New("nothing to read")
 // wait is false and no data is available, it returns errWouldBlock. The new data stays in
 // the socket until consume is called.
 func (c *conn) receive(wait bool) ([]byte, error) {
+	c.reading.Lock()
+	defer c.reading.Unlock()
 	c.received = readResult{wait: wait}
+	if c.rescued != nil {
+		return c.takeRescued(), nil
+	}
 	if err := c.raw.Read(c.readFunc); err != nil {
 		return nil, err
 	}
@@ -162,8 +170,10 @@ func (c *conn) release() {
 func (c *conn) consume() {
 	for c.l.spool != nil && c.backlog.Size() > 0 && c.drainBacklog() {
 	}
+	c.reading.Lock()
 	size := int(c.peeked.Swap(0))
 	rawsock.Discard(c.raw, size)
+	c.reading.Unlock()
 	if c.isLeaving {
 		c.leavingBytes += size
 	}
@@ -230,6 +240,7 @@ func (c *conn) serve(state *connState) {
 	}
 	c.countUnread()
 	c.closeNow()
+	c.dropRescued()
 	for c.backlog.Size() > 0 && c.drainBacklog() {
 	}
 }

@@ -57,6 +57,10 @@ type admission struct {
 	sealed        atomic.Int64 // connections whose agents were asked to leave
 	isUrgent      atomic.Bool  // see SetUrgent
 
+	isHung  atomic.Bool  // see SetHung
+	rescued atomic.Int64 // bytes in conn.rescued of all connections
+	lastAck time.Time    // see ackAll
+
 	mu      sync.Mutex
 	reasons []string
 	leaving []departure    // connections that haven't been asked to leave yet
@@ -206,6 +210,9 @@ func (l *Listener) runAdmission(ctx context.Context) {
 				again = time.After(time.Second)
 			}
 		}
+		if l.admission.isHung.Load() {
+			again = time.After(l.tendStuck(isOpen))
+		}
 		if l.dismissNext(dismissBatch) {
 			again = time.After(dismissInterval)
 		}
@@ -314,7 +321,8 @@ func (c *conn) sendLast(a *agentState, message []byte) {
 // listener is behind with reading, because a load balancer may answer by closing both halves,
 // which drops the events in its buffers.
 func (c *conn) closeWriteWhenRead() {
-	if c.throttled.Load() && !c.hasEnded() {
+	isBehind := c.throttled.Load() || c.l.admission.isHung.Load() && c.unread() > 0
+	if isBehind && !c.hasEnded() {
 		time.AfterFunc(dismissPatience, c.closeWriteWhenRead)
 		return
 	}

@@ -41,6 +41,14 @@ var messagesLost = status.Declaration{
 	Title:    "Syslog messages were lost",
 }
 
+// portClosed means that another program took that syslog port while the node's disk hung.
+var portClosed = status.Declaration{
+	Name:     "syslog-port-closed:",
+	Subject:  "ADDRESS",
+	Severity: status.Critical,
+	Title:    "A syslog port can't be opened again",
+}
+
 // Events receives the messages, in the form `2:192.0.2.1:TEXT`.
 type Events interface {
 	// Submit passes a message to the analysis engine, and blocks while the engine can't
@@ -65,6 +73,10 @@ type Config struct {
 	QueueSize   int                 // maximum number of queued UDP messages; default 131,072
 	StopTimeout time.Duration       // how long Run waits for the analysis engine at shutdown; default 5 s
 
+	// Suspended is asked once a second, and may be nil. A suspended TCP port is closed, and its
+	// connections aren't read. With sendsAway, it also asks their devices to leave.
+	Suspended func() (isSuspended, sendsAway bool)
+
 	Health *status.Board // may be nil
 	Log    *slog.Logger
 }
@@ -84,14 +96,15 @@ const (
 
 // Port is a listening syslog port.
 type Port struct {
-	c      Config
-	name   string       // such as "0.0.0.0:514/UDP"
-	log    *slog.Logger // adds name to each line
-	tcp    *net.TCPListener
-	udp    *handover.UDPConn
-	events Events
-	spool  eventqueue.Spool       // events, or nil if the analysis has no spool
-	access atomic.Pointer[Config] // for TLS, Allowed and Denied; see Use
+	c       Config
+	name    string       // such as "0.0.0.0:514/UDP"
+	log     *slog.Logger // adds name to each line
+	address net.Addr
+	tcp     *net.TCPListener // replaced when the port opens again
+	udp     *handover.UDPConn
+	events  Events
+	spool   eventqueue.Spool       // events, or nil if the analysis has no spool
+	access  atomic.Pointer[Config] // for TLS, Allowed and Denied; see Use
 
 	life      context.Context // cancelled at shutdown to stop waiting for the analysis engine
 	kill      context.CancelFunc
@@ -100,6 +113,9 @@ type Port struct {
 	share     *descriptors.Share       // limits the number of open TCP connections
 	accepting sync.WaitGroup
 	peeking   sync.Mutex // held by Port.refuse, so that it waits on only one refused connection at a time
+
+	suspension suspension
+	isClosed   bool // tcp is closed; only Run uses it
 
 	waiting *eventqueue.Queue // UDP messages waiting for the analysis engine
 	losses  status.Losses
@@ -130,8 +146,13 @@ func New(c Config) (*Port, error) {
 	c.Log = logging.OrDiscard(c.Log)
 	p := &Port{c: c, waiting: eventqueue.NewQueue(c.QueueSize, gctune.Fit(maxWaitingBytes))}
 	p.access.Store(&c)
-	if err := p.listen(); err != nil {
+	if err := p.listen(c.Address); err != nil {
 		return nil, fmt.Errorf("(1206): Unable to Bind port '%s' due to [%w]", c.Address, err)
+	}
+	if c.UDP {
+		p.address = p.udp.LocalAddr()
+	} else {
+		p.address = p.tcp.Addr()
 	}
 	p.name = p.Addr().String() + "/" + p.Protocol()
 	p.log = c.Log.With(slog.String("port", p.name))
@@ -159,17 +180,19 @@ func (p *Port) Use(c Config) {
 	}
 }
 
-func (p *Port) listen() error {
+func (p *Port) listen(address string) error {
 	family := "4"
 	if p.c.IPv6 {
 		family = ""
 	}
 	if !p.c.UDP {
-		var err error
-		p.tcp, err = p.c.Sockets.ListenTCP(context.Background(), net.ListenConfig{}, "tcp"+family, p.c.Address)
+		tcp, err := p.c.Sockets.ListenTCP(context.Background(), net.ListenConfig{}, "tcp"+family, address)
+		if err == nil {
+			p.tcp = tcp
+		}
 		return err
 	}
-	conn, err := p.c.Sockets.ListenUDP("udp"+family, p.c.Address)
+	conn, err := p.c.Sockets.ListenUDP("udp"+family, address)
 	if err != nil {
 		return err
 	}
@@ -179,12 +202,7 @@ func (p *Port) listen() error {
 }
 
 // Addr returns the address that the port is bound to.
-func (p *Port) Addr() net.Addr {
-	if p.c.UDP {
-		return p.udp.LocalAddr()
-	}
-	return p.tcp.Addr()
-}
+func (p *Port) Addr() net.Addr { return p.address }
 
 // Protocol returns "UDP", "TCP" or "TLS".
 func (p *Port) Protocol() string {
@@ -223,6 +241,7 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 		stop = p.closeConns
 	}
 	for lifecycle.WaitTick(ctx, healthInterval) {
+		p.followSuspension(ctx)
 		p.updateHealth(time.Now())
 	}
 	stop()

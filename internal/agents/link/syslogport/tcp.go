@@ -132,8 +132,7 @@ func (p *Port) leave(conn *connection) {
 
 // closeConns stops accepting and ends all connections.
 func (p *Port) closeConns() {
-	_ = p.tcp.Close()
-	p.accepting.Wait()
+	p.stopAccepting()
 	if p.conns.Len() == 0 {
 		return
 	}
@@ -183,8 +182,11 @@ func (p *Port) serve(ctx context.Context, conn *connection) {
 	p.conns.MarkBusy(conn)
 	out := appendOrigin(nil, from)
 	origin := len(out)
-	if p.spool != nil {
-		conn.pace = func() { _ = p.spool.Pace(ctx, out) } // when the port stops, the rest is read without waiting
+	conn.pace = func() { // when the port stops, the rest is read without waiting
+		p.suspension.wait(ctx)
+		if p.spool != nil {
+			_ = p.spool.Pace(ctx, out)
+		}
 	}
 	newFramer(stream, func(why Loss) { p.lose(why, from) }).run(func(message []byte) {
 		out = appendEvent(out[:origin], message)
