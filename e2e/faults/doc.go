@@ -3,7 +3,7 @@
 //
 //	agents_    enrolment, load balancers, draining
 //	bucket     uploads at a reload, a drain, a backup and a stop
-//	chaos_     kills, signals, full disks and unreadable files
+//	chaos_     kills, signals, full or hanging disks, and unreadable files
 //	helper_    what the subjects share
 //	limits_    input at the stated limits, and beyond them
 //	slowevent  an event that takes long to analyse

@@ -17,11 +17,13 @@ import (
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/trustedtime"
+	"testudo/internal/node/hungdisk"
 	"testudo/internal/node/restart"
 	"testudo/internal/node/selfcheck"
 	"testudo/internal/node/services"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/realip"
@@ -54,6 +56,10 @@ type base struct {
 	restarts  *restart.Restarter
 	checks    *selfcheck.Checker // set by newHealth
 
+	disks        *diskwatch.Watch // set by newDiskWatch
+	diskVerdict  atomic.Pointer[hungdisk.Verdict]
+	recheckGuard diskwatch.Guard
+
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 
 	balancers export.Checks
@@ -80,6 +86,7 @@ func newBase(o Options) *base {
 	if b.metrics == nil {
 		b.metrics = NewRegistry(cluster.NodeName, string(cluster.Role))
 	}
+	b.diskVerdict.Store(new(hungdisk.Verdict))
 	b.setMaster(cluster.Role != config.Worker)
 	b.log = o.Log.With(b.tag.Attr())
 	b.budget = descriptors.New(descriptors.Limit(), b.health, b.log)

@@ -28,7 +28,7 @@ func newElection(ctx context.Context, b *base, roles *roleSwitch, notReady func(
 			cfg, problems := config.Load(b.cfg.ReloadOptions())
 			return cfg, config.Error(problems)
 		},
-		Log: b.log, Metrics: b.metrics, Health: b.health, Descriptors: b.budget,
+		Log: b.log, Metrics: b.metrics, Health: b.health, Descriptors: b.budget, Disks: b.disks,
 	})
 	if err != nil {
 		return s, err

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/selfcheck"
 	"testudo/internal/node/statusview"
+	"testudo/internal/platform/diskwatch"
 )
 
 // newHealth builds the node's checks of itself, and its own alerts. isStopWanted reports whether the
@@ -52,8 +53,8 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 	return s
 }
 
-// recheck brings the results of the node's checks up to date.
-func (b *base) recheck() { b.checks.Check() }
+// recheck brings the results of the node's checks up to date, unless a disk doesn't answer.
+func (b *base) recheck() { b.recheckGuard.Do(b.disks, diskwatch.Moment, b.checks.Check) }
 
 func (b *base) alarmConfig(tables *ledger.Tables, submit func(context.Context, []byte) error) healthalert.Config {
 	return healthalert.Config{Tables: tables, Submit: submit, Log: b.taskLog("Health")}

@@ -45,7 +45,11 @@ func newHTTPInput(b *base, tokens *ingesttoken.Table, to *analysis, gate *startG
 		if gate.IsRevoked() { // it no longer learns of removed tokens, and no search finds its alerts
 			return httpinput.Sender{}, errors.New("this node has left its cluster; send to another node")
 		}
-		return tokens.Identify(ctx, token)
+		sender, err := tokens.Identify(ctx, token)
+		if err == nil && b.diskVerdict.Load().Refuses {
+			return sender, errDiskHangs
+		}
+		return sender, err
 	}
 	b.metrics.Declare(httpinput.Metrics)
 	cfg := httpinput.Config{Identify: identify, Health: b.health, Metrics: b.metrics, Log: b.taskLog("Senders")}

@@ -127,6 +127,7 @@ func (s *syslogPorts) use(b *base, cfg *config.Config, gate *realip.Gate, events
 			Proxy:       gate,
 			Sockets:     b.options.Sockets,
 			Descriptors: b.budget,
+			Suspended:   b.suspendsSyslog,
 			Health:      b.health.Scope(),
 			Log:         b.taskLog("Syslog"),
 		}

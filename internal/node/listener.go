@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"strings"
+	"sync"
 	"syscall"
 
 	"testudo/internal/agents/link/control"
@@ -21,6 +22,7 @@ import (
 	"testudo/internal/feature/refusalwatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/node/hungdisk"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/services"
 	"testudo/internal/node/statusview"
@@ -36,6 +38,10 @@ type agentListener struct {
 	server   *localcmd.Server // the sockets through which local programs reach agents
 	counts   traffic.Counts
 	drops    *dropwatch.Watcher
+
+	mu        sync.Mutex
+	isStalled bool
+	disks     hungdisk.Verdict
 }
 
 // newListener opens the agents' port and the sockets through which local programs reach
@@ -172,10 +178,29 @@ func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Se
 
 // setStalled sends the agents away at once while the node has no room for their events.
 func (s *agentListener) setStalled(is bool) {
-	if s.listener != nil {
-		s.listener.SetUrgent(is)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isStalled = is
+	s.admitLocked()
+}
+
+// followDisks keeps the agents or sends them away while a disk hangs.
+func (s *agentListener) followDisks(v hungdisk.Verdict) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.disks = v
+	s.admitLocked()
+}
+
+func (s *agentListener) admitLocked() {
+	if s.listener == nil {
+		return
 	}
-	s.turnAwayIf(is, cannotWrite)
+	isFull := s.isStalled && !s.disks.IsHung // a disk that hangs stalls the analysis too
+	s.listener.SetUrgent(isFull)
+	s.listener.SetHung(s.disks.IsHung)
+	s.turnAwayIf(isFull, cannotWrite)
+	s.turnAwayIf(s.disks.SendsAway, hungdisk.Reason)
 }
 
 // turnAwayIf sends the agents to other nodes for a reason, or withdraws that reason.

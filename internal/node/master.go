@@ -112,7 +112,7 @@ type masterRole struct {
 
 // buildMaster sets up r as the master role. It serves nothing unless all parts have succeeded.
 func (s *roleRunner) buildMaster(ctx context.Context, r *role, spec roleSpec) error {
-	m := &masterRole{epoch: spec.epoch, listener: spec.workers, cluster: &fanout.Cluster{Self: s.cfg.Cluster.NodeName}}
+	m := &masterRole{epoch: spec.epoch, listener: spec.workers, cluster: &fanout.Cluster{Self: s.cfg.Cluster.NodeName, Disks: s.disks}}
 	r.master = m
 	r.closers = append(r.closers, func() { s.closeMaster(m) })
 	parts, err := s.buildParts(ctx, r, masterParts)

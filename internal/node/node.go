@@ -188,6 +188,7 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 		return err
 	}
 	n.add(newClock(b))
+	n.add(newDiskWatch(b, n.othersTakeAgents, n.followDisks)) // Late: these use the role and the inputs
 	b.accepted = newAccepted(b, &n.roles)
 	n.add(newOwnTables(b))
 	n.add(newRemovedAgents(ctx, b))
@@ -249,15 +250,16 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		refusals:    newRefusalWatch(b),
 
 		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
-		whyTurnsAway: func() string { return n.listen.whyTurnsAway() },
-		agentPort:    func(o balance.Order) balance.State { return n.drain.apply(o) },
-		sampleAgents: n.sampleAgents,
-		isReady:      n.takesAgents,
-		askListener:  func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) },
-		relays:       func(c response.Command) bool { return n.analysis.relays(b, c) },
-		submit:       func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) },
-		setRevoked:   func(is bool) { n.gate.SetRevoked(is) },
-		showCommands: func(r *role) { n.local.follow(r) },
+		whyTurnsAway:   func() string { return n.listen.whyTurnsAway() },
+		agentPort:      func(o balance.Order) balance.State { return n.drain.apply(o) },
+		sampleAgents:   n.sampleAgents,
+		isReady:        n.takesAgents,
+		welcomesAgents: n.welcomesAgents,
+		askListener:    func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) },
+		relays:         func(c response.Command) bool { return n.analysis.relays(b, c) },
+		submit:         func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) },
+		setRevoked:     func(is bool) { n.gate.SetRevoked(is) },
+		showCommands:   func(r *role) { n.local.follow(r) },
 	})
 	n.add(n.runner)
 	if err != nil {

@@ -39,17 +39,18 @@ func (s *roleRunner) masterHealth(_ context.Context, r *role) (rolePart, error) 
 func (s *roleRunner) diagnosisConfig(r *role) health.MasterConfig {
 	m := r.master
 	return health.MasterConfig{
-		Cluster:    m.cluster,
-		Snapshot:   m.nodes.Snapshot,
-		LeftOut:    m.files.LeftOut,
-		Health:     r.health,
-		Recheck:    s.recheck,
-		Silence:    s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive,
-		Started:    time.Now(),
-		Identity:   s.identity,
-		Components: s.metrics,
-		Registry:   func() health.Registry { return m.member },
-		Revoke:     func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
+		Cluster:     m.cluster,
+		Snapshot:    m.nodes.Snapshot,
+		LeftOut:     m.files.LeftOut,
+		Health:      r.health,
+		Recheck:     s.recheck,
+		TakesAgents: s.welcomesAgents,
+		Silence:     s.cfg.Intervals.Master.MaxAllowedTimeWithoutKeepAlive,
+		Started:     time.Now(),
+		Identity:    s.identity,
+		Components:  s.metrics,
+		Registry:    func() health.Registry { return m.member },
+		Revoke:      func(ctx context.Context, name string) (identity.Role, error) { return s.revoke(ctx, m, name) },
 		Forget: func(ctx context.Context, name string) (outcome health.Outcome, err error) {
 			err = m.coverage.Forget(ctx, func() (err error) {
 				outcome, err = s.forgetWorker(ctx, m, name)
@@ -83,15 +84,16 @@ func (s *roleRunner) forgetWorker(ctx context.Context, m *masterRole, name strin
 func (s *roleRunner) workerHealth(_ context.Context, r *role) (rolePart, error) {
 	w := r.worker
 	c := health.WorkerConfig{
-		Name:       s.cfg.Cluster.NodeName,
-		Link:       w.link,
-		InStep:     w.files.Ready,
-		Health:     r.health,
-		Recheck:    s.recheck,
-		Started:    time.Now(),
-		Components: s.metrics,
-		NodeHealth: r.clusterHealth,
-		Clock:      s.clock,
+		Name:        s.cfg.Cluster.NodeName,
+		Link:        w.link,
+		InStep:      w.files.Ready,
+		Health:      r.health,
+		Recheck:     s.recheck,
+		TakesAgents: s.welcomesAgents,
+		Started:     time.Now(),
+		Components:  s.metrics,
+		NodeHealth:  r.clusterHealth,
+		Clock:       s.clock,
 	}
 	if s.cfg.CanEnrol() {
 		c.Enrolment, c.IsPortOpen = w.enrolments, func() bool { return opensEnrolPort(s.current()) }

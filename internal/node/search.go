@@ -68,6 +68,9 @@ func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.A
 			return descriptionOf(analysis().Rules(), rule)
 		},
 		Pending: func(since, until time.Time, visible func(agent.ID) bool) (isBehind, isUnwritten bool) {
+			if b.disks.IsHung() {
+				return false, true
+			}
 			if !analyses {
 				return false, false
 			}

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/home"
+	"testudo/internal/node/hungdisk"
 	"testudo/internal/node/preflight"
 	"testudo/internal/node/readiness"
 )
@@ -26,6 +27,8 @@ func (n *instance) whyNotReady() string {
 	switch {
 	case n.gate.IsRevoked():
 		return readiness.Revoked
+	case n.disks.IsHung():
+		return hungdisk.Reason
 	case n.analysis.isStalled():
 		return cannotWrite
 	case !n.gate.HasFiles(): // before the database, whose readiness depends on the groups in etc/shared

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"time"
 
 	"testudo/internal/analysis/event"
@@ -52,20 +53,41 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 	if !lifecycle.WaitTick(ctx, health.RoundInterval) { // leave the disk to a master that has just taken over
 		return nil
 	}
+	views := make(chan view, 1)
+	var rounds sync.WaitGroup
+	defer rounds.Wait()
+	rounds.Go(func() { keepAssessing(ctx, assess, views) })
+
 	b := newTracker()
 	commit := func(changes ledger.Records) error { return w.store.Commit(ctx, changes) }
 	isLoaded := false
-	for {
+	for v := range views {
 		if !isLoaded { // while the table is unreadable, the tracker works from memory
 			stored, err := w.store.Load(ctx)
 			isLoaded = err == nil
 			b.add(stored)
 		}
-		err := w.announce(ctx, b, assess())
+		err := w.announce(ctx, b, v)
 		w.warn(ctx, err)
 		_ = b.save(commit) // the store raises a condition, and the next round tries again
+	}
+	return nil
+}
+
+// keepAssessing puts the view of each round into views, in place of one that nobody has taken. So the
+// rounds go on while the alerts wait for the disk, and a master can tell its workers to report that.
+// It closes views when ctx ends.
+func keepAssessing(ctx context.Context, assess func() view, views chan view) {
+	defer close(views)
+	for {
+		v := assess()
+		select {
+		case <-views:
+		default:
+		}
+		views <- v
 		if !lifecycle.WaitTick(ctx, health.RoundInterval) {
-			return nil
+			return
 		}
 	}
 }

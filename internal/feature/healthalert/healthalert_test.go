@@ -271,3 +271,20 @@ func FuzzOpenBook(f *testing.F) {
 		}
 	})
 }
+
+// A master's rounds tell its workers that it can't raise alerts, so they must outlast its own disk.
+func TestKeepAssessing_GoesOnWhileNobodyTakesItsViews(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 10*health.RoundInterval+time.Second)
+		defer cancel()
+		views := make(chan view, 1)
+		rounds := 0
+		keepAssessing(ctx, func() view {
+			rounds++
+			return view{rank: rounds}
+		}, views)
+		if last := <-views; last.rank != 11 {
+			t.Errorf("the waiting view is that of round %d of %d", last.rank, rounds)
+		}
+	})
+}

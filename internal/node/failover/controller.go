@@ -23,6 +23,7 @@ import (
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/status"
 )
 
@@ -58,15 +59,17 @@ type Config struct {
 	Metrics *status.Registry
 	Health  *status.Board
 
+	Disks       *diskwatch.Watch    // may be nil
 	Descriptors *descriptors.Budget // may lower the limit of connections; may be nil
 }
 
 // Controller runs one role after the other, and answers the operator's commands.
 type Controller struct {
-	cfg       Config
-	announcer *findmaster.Announcer
-	follower  *findmaster.Worker
-	feed      ledger.Feed
+	cfg        Config
+	announcer  *findmaster.Announcer
+	follower   *findmaster.Worker
+	feed       ledger.Feed
+	storeGuard diskwatch.Guard // for the checks of the stores
 
 	election    atomic.Pointer[election]      // nil unless the node is master-eligible
 	fixedMaster atomic.Bool                   // whether the node is the master while there is no election

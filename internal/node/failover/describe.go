@@ -2,9 +2,11 @@ package failover
 
 import (
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 
+	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/status"
@@ -24,6 +26,18 @@ func (c *Controller) readiness() (notReady string) {
 		}
 	}
 	return c.cfg.NotReady()
+}
+
+// HasReadyPeer reports whether another master-eligible node answered and raised alerts when this node last heard of
+// it. A node that follows a master hears only of that one.
+func (c *Controller) HasReadyPeer() bool {
+	own := c.Replica()
+	if own == nil {
+		return false
+	}
+	return slices.ContainsFunc(own.Status().Members, func(m replica.Member) bool {
+		return m.Name != c.name() && !m.Witness && m.Reachable && m.Ailment.Name == ""
+	})
 }
 
 // ListenAddress returns the address on which a master or a master-eligible node listens.

@@ -69,6 +69,7 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	})
 	if err == nil {
 		cfg.Net = e.port
+		cfg.Probe = prober(member.Dial, cfg.Cluster)
 		e.replica, err = replica.Open(cfg)
 	}
 	if err != nil {
@@ -79,6 +80,19 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	e.tasks.Add("election", e.replica.Run)
 	e.tasks.Add("relay", func(ctx context.Context) error { return e.followMaster(ctx, changed) })
 	return e, nil
+}
+
+var errNoMember = errors.New("what answers there is no member of this cluster")
+
+// prober returns a replica.Config.Probe for the named cluster.
+func prober(dial masterport.DialFunc, cluster string) func(context.Context, string) (bool, error) {
+	return func(ctx context.Context, address string) (isFollower bool, err error) {
+		answer, err := masterport.Probe(ctx, dial, address, cluster)
+		if answer.Role == masterport.Plain || answer.Role == masterport.Foreign {
+			err = errNoMember
+		}
+		return answer.Role == masterport.Standby, err
+	}
 }
 
 // run runs the election until ctx ends, and closes it.

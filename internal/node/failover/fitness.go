@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -10,6 +11,9 @@ import (
 
 	"testudo/internal/cluster/election/findmaster"
 	"testudo/internal/cluster/election/replica"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/hungdisk"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
@@ -48,6 +52,28 @@ var masterLossy = status.Declaration{
 	Title:    "Packets to or from the master get lost",
 }
 
+// unreachable means that for 5 s, the other members haven't been able to open a connection to this
+// node (docs/reference/failover.md#a-master-that-cant-work). It is critical on a master that they
+// would replace, but can't.
+var unreachable = status.Declaration{
+	Name:     "node-unreachable",
+	Severity: status.Warning,
+	Title:    "Other nodes can't connect to the node",
+}
+
+const unreachableRemedy = "Check the firewalls, routes and DNS on the way to that address. " +
+	"If the node has another address now, run 'testudo readdress --address ADDRESS' on it."
+
+// masterClosed means that for 10 s, this worker hasn't been able to open a new connection to its
+// master, although its old one lasts.
+var masterClosed = status.Declaration{
+	Name:      "master-takes-no-connections",
+	Severity:  status.Warning,
+	Title:     "New connections to the master fail",
+	CoveredBy: []string{"no-master"},
+	Shared:    true,
+}
+
 // handedOver means that this node has given up the master's role because of a fault; it lasts at
 // least ten minutes.
 var handedOver = status.Declaration{
@@ -61,12 +87,18 @@ type fault struct {
 	condition status.Declaration // its name is also the kind of fault that the node reports to the other members
 	err       error
 	probed    bool // a standby would notice it too
+	// isHopeless is set if no successor could be elected, so that trying would only leave the cluster
+	// without a master.
+	isHopeless bool
 }
 
 // describe returns the texts for the node with the given name.
 func (f fault) describe(name string) (reason, summary, remedy string) {
-	if f.condition.Name == workersLossy.Name {
+	switch f.condition.Name {
+	case workersLossy.Name:
 		return name + " had a network fault", "The node's network fails", findmaster.LossRemedy + "."
+	case unreachable.Name:
+		return name + " couldn't be reached", "The node can't be reached", unreachableRemedy
 	}
 	return "the stores of " + name + " failed", "The node's stores fail",
 		"Check the free space, the mount and the permissions of the home, and the limit of open files."
@@ -111,9 +143,15 @@ func (c *Controller) checkInterval() time.Duration {
 }
 
 func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time.Time) {
+	c.reportClosed()
 	own, lossyTerm := c.Replica(), c.reportLoss()
+	if own != nil && c.cfg.Disks.IsHung() {
+		c.avoidRole(ctx, w, own, now)
+		return
+	}
 	var f fault
 	if own != nil { // don't probe a fixed master: its files may be read-only on purpose, and its stores report failed writes
+		own.SetUnfit("")
 		f = c.findFault(own)
 		if !c.master.Load() {
 			w.noteMasterFault(own.MasterFault(), now)
@@ -127,7 +165,7 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 	if now.Sub(w.handedOver) > avoidTime && now.After(w.avoidUntil) {
 		c.cfg.Health.Clear(handedOver)
 	}
-	for _, condition := range []status.Declaration{storesFailing, workersLossy} {
+	for _, condition := range []status.Declaration{storesFailing, workersLossy, unreachable} {
 		if condition.Name != f.condition.Name {
 			c.cfg.Health.Clear(condition)
 		}
@@ -144,31 +182,59 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 	}
 }
 
+// avoidRole hands the master's role over at once, and keeps the node from getting it, while its disk
+// hangs. Package hungdisk reports the fault.
+func (c *Controller) avoidRole(ctx context.Context, w *fitnessWatch, own *replica.Replica, now time.Time) {
+	own.SetFitness(replica.Fitness{Ailing: true, Fault: hungdisk.Condition.Name})
+	own.SetUnfit(hungdisk.Reason)
+	isStuck := own.IsOnlyVoter() && c.cfg.Disks.IsHungAt(c.path(layout.MastersDir))
+	if isStuck || now.Before(w.nextTry) {
+		return
+	}
+	w.nextTry = now.Add(time.Second)
+	if own.Yield(ctx, errors.New("the disk of "+c.name()+" hung")) == nil {
+		c.cfg.Log.Error("The node's disk hangs; it has given up the master's role.")
+	}
+}
+
 // handOverOrReport hands the master's role over if possible, and reports the fault.
 func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own *replica.Replica, f fault, now time.Time) {
 	reason, summary, remedy := f.describe(c.name())
 	severity, effect := status.Warning, "It can't work as the master"
 	if c.master.Load() {
-		if own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
+		if !f.isHopeless && own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
 			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
 			w.handedOver = now
 			w.cause = f.condition.Name
-			c.cfg.Health.Raise(handedOver,
-				fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
+			if f.condition.Name != unreachable.Name { // that condition stays for as long as the fault
+				c.cfg.Health.Raise(handedOver,
+					fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
+			}
 			c.cfg.Log.Error(summary+"; it has given up its role. "+remedy, slog.Any("error", f.err))
 			return
 		}
 		severity, effect = status.Critical, "It stays the master, because no other node can take over"
+		if f.isHopeless { // one member's word, and the fault may be that member's
+			severity = status.Warning
+		}
 	}
 	c.cfg.Health.Raise(f.condition.As(severity), fmt.Sprintf("%s: %v. %s.", summary, f.err, effect), remedy)
 	w.lines.Fail(c.cfg.Log, slog.LevelError, summary+". "+effect+". "+remedy, slog.Any("error", f.err))
 }
 
 func (c *Controller) findFault(own *replica.Replica) fault {
-	if probed, err := c.storeFailure(); err != nil {
-		return fault{storesFailing, err, probed}
+	stores, _ := diskwatch.Call(c.cfg.Disks, &c.storeGuard, diskwatch.Moment, func() fault {
+		probed, err := c.storeFailure()
+		return fault{condition: storesFailing, err: err, probed: probed}
+	})
+	if stores.err != nil {
+		return stores
+	}
+	if i := own.Isolation(); i.From != nil {
+		err := fmt.Errorf("%s can't open a connection to %s (%s)", strings.Join(i.From, " and "), i.Address, i.Cause)
+		return fault{condition: unreachable, err: err, probed: true, isHopeless: !i.CanElect}
 	}
 	lease := c.adopted.Load()
 	if lease == nil || lease.Err() != nil {
@@ -208,4 +274,16 @@ func (c *Controller) reportLoss() (lossyTerm uint64) {
 		return 0
 	}
 	return loss.Term
+}
+
+// reportClosed raises a condition while this worker couldn't connect to its master again.
+func (c *Controller) reportClosed() {
+	closed := c.follower.Closed()
+	if closed.Err == nil {
+		c.cfg.Health.Clear(masterClosed)
+		return
+	}
+	detail := fmt.Sprintf("The node can't open a new connection to its master at %s (%s), so a restart would cut it off.",
+		closed.Address, replica.CauseOf(closed.Err))
+	c.cfg.Health.Raise(masterClosed, detail, "Check the firewalls, routes and DNS on the way to that address.")
 }

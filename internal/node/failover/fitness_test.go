@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sort"
 	"strings"
 	"sync/atomic"
@@ -19,6 +20,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/faultnet"
 	"testudo/internal/testkit/memnet"
 )
 
@@ -27,24 +29,24 @@ import (
 type voter struct {
 	*Controller
 	t      *testing.T
-	broken *atomic.Bool // the node isn't ready, and fails as the master after a second
+	broken *atomic.Bool                 // the node isn't ready, and fails as the master after a second
+	paths  map[string]*faultnet.Control // the connections that it opens, by the other node's name
 }
 
 func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 	host, log := network.Host(name), check.NewLog().Logger()
 	listener, err := host.Listen("tcp", ":1516")
 	check.Must(t, err)
-	port, err := masterport.New(masterport.Config{
-		Listener: listener, Key: masterport.Key{1}, Cluster: "wazuh", Name: name,
-		Dial: func(ctx context.Context, address string) (net.Conn, error) {
-			return host.DialContext(ctx, "tcp", address)
-		},
-	})
+	paths := map[string]*faultnet.Control{"a": faultnet.New(), "b": faultnet.New(), "c": faultnet.New()}
+	dial := func(ctx context.Context, address string) (net.Conn, error) {
+		return paths[address[:1]].Dialer(host.DialContext)(ctx, "tcp", address)
+	}
+	port, err := masterport.New(masterport.Config{Listener: listener, Key: masterport.Key{1}, Cluster: "wazuh", Name: name, Dial: dial})
 	check.Must(t, err)
 	broken := new(atomic.Bool)
 	own, err := replica.Open(replica.Config{
 		Dir: t.TempDir(), Cluster: "wazuh", Name: name, Address: name + ":1516", Seeds: []string{"a:1516", "b:1516", "c:1516"},
-		MayFound: name == "a", Net: port, NoSync: true,
+		MayFound: name == "a", Net: port, Probe: prober(dial, "wazuh"), NoSync: true,
 		Readiness: func() string {
 			if broken.Load() {
 				return "it is broken"
@@ -78,7 +80,7 @@ func startVoter(t *testing.T, network *memnet.Network, name string) voter {
 		})
 	}()
 	t.Cleanup(func() { check.Must(t, <-ended) })
-	return voter{c, t, broken}
+	return voter{c, t, broken, paths}
 }
 
 // withVoters runs test with the master a, which watches its fitness, and the standbys b and c.
@@ -105,6 +107,10 @@ func (v voter) expect(d time.Duration, master, conditions string) {
 	if got := v.Replica().Status().Master; got != master || strings.Join(names, " ") != conditions {
 		v.t.Fatalf("the master is %q with the conditions %q, want %q with %q", got, names, master, conditions)
 	}
+}
+
+func (v voter) has(d status.Declaration) bool {
+	return slices.ContainsFunc(v.cfg.Health.All(), func(c status.Condition) bool { return c.Name == d.Name })
 }
 
 func TestTransfer_FailsIfTheNewMasterResigns(t *testing.T) {

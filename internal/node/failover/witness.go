@@ -10,7 +10,11 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/installation/identity"
+	"testudo/internal/installation/layout"
+	"testudo/internal/node/hungdisk"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/diskwatch"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
 
@@ -56,6 +60,8 @@ func RunWitness(ctx context.Context, cfg WitnessConfig) error {
 		return err
 	}
 	e.tasks.Add("identity", func(ctx context.Context) error { return authority.RunWitness(ctx, own, e.replica, cfg.Log) })
+	disks := hungdisk.Config{Watch: diskwatch.New(layout.DiskProbe, cfg.Dir), Health: cfg.Health, Log: logging.OrDiscard(cfg.Log)}
+	e.tasks.Add("watch of the disk", func(ctx context.Context) error { return hungdisk.Run(ctx, disks) })
 	if cfg.Metrics != nil {
 		status.Publish(cfg.Metrics, "masters", func() Report {
 			return Report{Mode: ModeEligible, Node: cfg.Name, Role: string(replica.StateWitness), Replica: new(e.replica.Status())}

@@ -83,6 +83,7 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 		defer func() { _ = lock.Release() }() // closing a lock file loses nothing
 	}
 
+	logs.MayHang = true
 	logs.Level = new(slog.LevelVar)
 	logs.Level.Set(logging.Level(w.Debug))
 	log, err := logging.Open(logs)
@@ -122,10 +123,10 @@ func (w *Witness) runOnce(ctx context.Context, logs logging.Options) (err error)
 func witnessMetrics(cfg *failover.WitnessConfig) *export.Server {
 	server := &export.Server{Registry: cfg.Metrics, Health: cfg.Health, Log: cfg.Log}
 	// The witness is ready once it has joined, that is, once it knows the members. Like
-	// a node, it stays ready while there is no master.
+	// a node, it stays ready while there is no master, but not while its disk hangs.
 	server.Ready = func() bool {
 		election := health.FindElection(cfg.Metrics)
-		return election != nil && len(election.Eligible) > 0
+		return election != nil && len(election.Eligible) > 0 && cfg.Health.Worst() != status.Critical
 	}
 	server.Election = func() any { return health.FindElection(cfg.Metrics) }
 	return server

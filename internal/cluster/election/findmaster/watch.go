@@ -16,8 +16,8 @@ import (
 const watchPause = time.Second
 
 // Watch implements member.Finder. It keeps probing the other nodes, because a master whose
-// machine has died doesn't close its connections. It sends no probes while the master runs
-// without failover.
+// machine has died doesn't close its connections. Of the masters without failover, it probes only
+// Testudo, because Wazuh logs each probe as an error.
 func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(member.Route)) error {
 	for {
 		w.mu.Lock()
@@ -27,7 +27,14 @@ func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(membe
 			w.loss.Store(nil) // no probe would clear it
 		}
 		changed := w.changed.Next()
+		isFixedTestudo := w.fixed && w.session != nil && w.session.PeerHas(feature)
 		w.mu.Unlock()
+		if isFixedTestudo {
+			if err := w.watchFixed(ctx, route.Address, changed); !errors.Is(err, errChanged) {
+				return err
+			}
+			continue
+		}
 		// A route without a term probably leads to a master without failover, which may log
 		// probes as errors. Don't probe that node yet.
 		if route.Term == 0 && v.session == nil {
@@ -53,6 +60,7 @@ func (w *Worker) watch(ctx context.Context, v *view, changed <-chan struct{}, le
 			v.all[v.all.index(t.Address)] = t
 			if t.Address == v.route.Address {
 				v.noteOwn(t)
+				w.noteProbe(t.Address, t.err)
 				learn(v.route)
 				if t.err != nil && v.session != nil {
 					pings.Go(func() { _ = ping(ctx, v.session) }) // an answer updates the session's LastHeard

@@ -65,6 +65,7 @@ type Worker struct {
 	session *session.Session // nil between sessions
 	fixed   bool             // the session's master has no failover
 	changed wakeup.Broadcast // signals a change of the three fields above
+	failed  failedProbes     // since the session began
 
 	// Only Find and Watch use the following fields, and they never run at the same time.
 	configured  string        // the master's address in the node's configuration
@@ -165,7 +166,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}))
 	mux.HandleLate(commandInvite, oneAtATime(w.answerInvitation))
 	return func(ctx context.Context) {
-		w.update(func() { w.session, w.fixed = s, !s.PeerHas(feature) })
+		w.update(func() { w.session, w.fixed, w.failed = s, !s.PeerHas(feature), failedProbes{} })
 		defer w.update(func() { w.session, w.fixed = nil, false })
 		var lossyTerm []byte
 		if loss := w.Loss(); loss.Relay != "" {

@@ -61,6 +61,9 @@ type Config struct {
 	Feed *ledger.Feed
 
 	Net Network
+	// Probe, if set, opens a new connection to a member's address, and fails unless a member answers.
+	// isFollower is true if that member follows a master.
+	Probe func(ctx context.Context, address string) (isFollower bool, err error)
 	// Timeout is how long a follower waits for the leader, and the leader for a majority.
 	// Raft stretches the followers' wait to up to three times as long. 0 means 500 ms.
 	// The timeout grows while members stall or answer late.

@@ -100,6 +100,9 @@ func (l *leadership) awaitCaughtUp(ctx context.Context, s server, needsFit bool)
 	if f := l.in.transport.follower(s.ID, l.term); !f.contact.IsZero() && !l.in.transport.isReachable(s.ID, l.term) {
 		return fmt.Errorf("%s doesn't answer", s.name())
 	}
+	if err := l.in.r.checkReachable(ctx, s); err != nil {
+		return fmt.Errorf("%s takes no new connections: %w", s.name(), err)
+	}
 	var failure error
 	announced := false
 	err := l.waitFor(ctx, 10*checkInterval, func() bool {

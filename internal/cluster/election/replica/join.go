@@ -116,7 +116,7 @@ func (r *Replica) poll(ctx context.Context) {
 			a = r.gather(ctx, r.contacts(!leads || round%strangersEvery == 0))
 			problem = r.react(ctx, id, leads, a)
 		}
-		problem = cmp.Or(problem, r.checkReached(id, a))
+		problem = cmp.Or(problem, r.checkReached(id, a), r.Isolation().problem())
 		r.forgetSwap(membersOf(id, in))
 		if id.Removed {
 			_ = r.contents.Collect(func(digest) bool { return false }) // on error, the next round tries again

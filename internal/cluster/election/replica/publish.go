@@ -43,9 +43,10 @@ var ConditionNoMaster = status.Declaration{
 // ConditionProblem means that this node can't join the masters or become the master, for example
 // because of its disk.
 var ConditionProblem = status.Declaration{
-	Name:     "masters-node-problem",
-	Severity: status.Warning,
-	Title:    "A master-eligible node can't become the master",
+	Name:      "masters-node-problem",
+	Severity:  status.Warning,
+	Title:     "A master-eligible node can't become the master",
+	CoveredBy: []string{"disk-hung", "node-unreachable"},
 }
 
 // ConditionMemberDown means that a member hasn't answered this elected master for 5 s.

@@ -40,29 +40,32 @@ type Replica struct {
 	unaskedRounds atomic.Int32 // see checkReached
 
 	fitness, masterFitness atomic.Pointer[Fitness] // never nil
+	reach                  atomic.Pointer[reach]   // never nil
 
 	reason string // why the next instance calls an election; used only by the goroutine of Run
 
 	failures logging.Recurring
 
-	mu          sync.Mutex
-	opened      *disk // the files that Open has verified, until an instance takes them
-	id          identity
-	in          *instance // nil while raft isn't running
-	logEnd      position  // the end of the log while raft isn't running; zero if unknown
-	standing    standing
-	seeds       []string
-	located     []string          // the addresses given to Locate
-	moved       map[string]string // the addresses of suspended and moved members and of a twin, by name
-	outdated    map[string]bool   // the members of an outdated release, by name
-	swapped     routes            // set from a swap of addresses until raft's configuration has them
-	answers     answers           // results of the last polling round
-	joinProblem string
-	diskProblem string
-	unfit       string
-	unfitUntil  time.Time
-	shown       shown
-	changed     wakeup.Broadcast
+	mu           sync.Mutex
+	opened       *disk // the files that Open has verified, until an instance takes them
+	id           identity
+	in           *instance // nil while raft isn't running
+	logEnd       position  // the end of the log while raft isn't running; zero if unknown
+	standing     standing
+	seeds        []string
+	located      []string           // the addresses given to Locate
+	moved        map[string]string  // the addresses of suspended and moved members and of a twin, by name
+	outdated     map[string]bool    // the members of an outdated release, by name
+	hearsay      map[string]hearsay // by the member's name; see Isolation
+	swapped      routes             // set from a swap of addresses until raft's configuration has them
+	answers      answers            // results of the last polling round
+	joinProblem  string
+	diskProblem  string
+	unfit        string
+	unfitUntil   time.Time
+	lastingUnfit string // see SetUnfit
+	shown        shown
+	changed      wakeup.Broadcast
 }
 
 // Open reads and verifies the node's state. It sets a damaged log aside, so that the node
@@ -95,11 +98,12 @@ func Open(cfg Config) (*Replica, error) {
 	r := &Replica{
 		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl), process: randomText(), moved: map[string]string{},
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
-		outdated: map[string]bool{},
+		outdated: map[string]bool{}, hearsay: map[string]hearsay{},
 	}
 	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
 	r.SetFitness(Fitness{})
 	r.masterFitness.Store(new(Fitness))
+	r.reach.Store(new(reach))
 	r.contents, err = content.Open(filepath.Join(cfg.Dir, contentsDir), content.Options{NoSync: cfg.NoSync, Fault: cfg.Disk})
 	if err != nil {
 		return nil, err
@@ -142,6 +146,7 @@ func (r *Replica) Run(ctx context.Context) error {
 		}
 	})
 	tasks.Go(func() { r.poll(life) })
+	tasks.Go(func() { r.keepProbing(life) })
 	tasks.Go(func() { r.adaptTimeout(life) })
 	tasks.Go(func() {
 		defer end()

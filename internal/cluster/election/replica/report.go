@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"testudo/internal/platform/buildinfo"
+	"testudo/internal/platform/status"
 )
 
 // report is a node's state, as it sends it to the other nodes.
@@ -38,6 +39,10 @@ type report struct {
 	LastTerm, LastIndex, Applied uint64
 	Missing                      int // number of contents that the node lacks
 	LastContact, Now             time.Time
+
+	// Only fullReport sets these, from 0.5 on.
+	Reach   reach
+	Ailment Ailment
 }
 
 func (r *Replica) report() report {
@@ -97,7 +102,19 @@ func (r *Replica) fullReport() report {
 	if r.cfg.Readiness != nil {
 		self.NotReady = r.cfg.Readiness()
 	}
+	self.Reach = *r.reach.Load()
+	self.Ailment = r.ailment()
 	return self
+}
+
+// ailment returns the condition that keeps the node from raising alerts, if there is one.
+func (r *Replica) ailment() Ailment {
+	for _, c := range r.cfg.Health.All() {
+		if c.Severity == status.Critical && c.StopsAlerts {
+			return Ailment{Name: c.Name, Title: c.Title, Detail: c.Detail, Remedy: c.Remedy}
+		}
+	}
+	return Ailment{}
 }
 
 func stateOf(id identity, in *instance) State {
@@ -222,6 +239,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 			m.LastTerm = peer.LastTerm
 			m.LastIndex = peer.LastIndex
 			m.NotReady = whyNotReady(s, peer, master)
+			m.Ailment = peer.Ailment
 			if peer.Address != s.Address {
 				m.MovedTo = peer.Address
 			}
@@ -237,7 +255,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		}
 		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests
 			f := in.transport.follower(s.ID, l.term)
-			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && (peer.Problem != "" || peer.outdated)
+			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && (peer.Problem != "" || peer.outdated || peer.Ailment.Name != "")
 			if !f.contact.IsZero() {
 				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)
 			}

@@ -99,7 +99,13 @@ type Member struct {
 	Problem     string    `json:"problem,omitempty"`     // why it can't join or be elected
 	NotReady    string    `json:"not_ready,omitempty"`   // why it can't do its work, although it answers
 	MovedTo     string    `json:"moved_to,omitempty"`    // its new address, until a master has admitted it there
+
+	Ailment Ailment `json:"-"`
 }
+
+// Ailment is a member's critical condition; the zero value is none. It reaches the master even if the
+// member can't connect as a worker, as when its disk has hung since it was the master.
+type Ailment struct{ Name, Title, Detail, Remedy string }
 
 // Trouble returns why a member that answers isn't well, or "" if it is.
 func (m Member) Trouble() string {

@@ -112,6 +112,20 @@ func (l *leadership) stepDown(ctx context.Context, successors []server, reason s
 	return nil
 }
 
+// SetUnfit keeps the node from becoming the master, unless no other node can. reason is a clause such
+// as "its disk hangs"; "" withdraws it.
+func (r *Replica) SetUnfit(reason string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastingUnfit = reason
+}
+
+// IsOnlyVoter reports whether this node alone votes. It then has to write its log to hand over.
+func (r *Replica) IsOnlyVoter() bool {
+	id, in := r.current()
+	return isOnlyVoter(membersOf(id, in), id.serverID())
+}
+
 // markUnfit records why the node is unfit to hold the lease. The mark expires after
 // unfitTime.
 func (r *Replica) markUnfit(reason string) {
@@ -126,5 +140,5 @@ func (r *Replica) unfitReason() string {
 	if time.Now().Before(r.unfitUntil) {
 		return r.unfit
 	}
-	return ""
+	return r.lastingUnfit
 }

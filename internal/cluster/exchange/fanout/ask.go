@@ -65,7 +65,7 @@ func Ask[A any](ctx context.Context, c *Cluster, q Question[A]) (answers map[str
 
 func askNode[A any](ctx context.Context, c *Cluster, q Question[A], name string) (answer A, err error) {
 	if name == c.Self {
-		return q.Own(ctx)
+		return askSelf(ctx, c, q)
 	}
 	s, err := c.sessionWith(ctx, name, q.Feature)
 	if err != nil {
@@ -74,6 +74,17 @@ func askNode[A any](ctx context.Context, c *Cluster, q Question[A], name string)
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(q.Timeout, defaultTimeout))
 	defer cancel()
 	return q.Worker(ctx, s)
+}
+
+// askSelf returns the master's own answer. It has no timeout, unless the master's disk doesn't answer.
+func askSelf[A any](ctx context.Context, c *Cluster, q Question[A]) (none A, err error) {
+	var answer A
+	var failure error
+	ask := func() { answer, failure = q.Own(ctx) }
+	if !c.guardOf(q.Feature).Do(c.Disks, cmp.Or(q.Timeout, defaultTimeout), ask) {
+		return none, errDiskStalls
+	}
+	return answer, failure
 }
 
 // inParallel calls do for 0 to n-1, at most maxParallel at a time, and waits for all calls.

@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/testkit/pairtest"
+	"testudo/internal/testkit/stall"
 )
 
 var count = operator.Command[operator.None, int]{Name: "t_count"}
@@ -146,5 +147,18 @@ func TestWithFailure(t *testing.T) {
 	gaps = WithFailure(gaps, "c", "its disk is full")
 	if len(gaps) != 2 || gaps[1] != (Gap{"c", Failed, "its disk is full"}) {
 		t.Errorf("gaps %q", gaps)
+	}
+}
+
+func TestAsk_NamesAMasterWhoseDiskHangs(t *testing.T) {
+	q := countQuestion()
+	q.Timeout = time.Millisecond
+	q.Own = func(context.Context) (int, error) {
+		<-t.Context().Done()
+		return 1, nil
+	}
+	answers, gaps := Ask(t.Context(), &Cluster{Self: "m", Disks: stall.Watch(t)}, q)
+	if len(answers) > 0 || !slices.Equal(gaps, []Gap{{"m", TimedOut, "its disk doesn't answer"}}) {
+		t.Errorf("answers %v, gaps %q", answers, gaps)
 	}
 }

@@ -3,9 +3,11 @@ package fanout
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/sorted"
 )
 
@@ -20,8 +22,25 @@ type Cluster struct {
 	// Expected names the nodes that belong to the cluster, in any order and perhaps repeatedly. If it
 	// is nil, the cluster has only the master and the connected workers.
 	Expected func() []string
+	// Disks keeps Ask from waiting for the master's own answer while its disk hangs. It may be nil.
+	Disks *diskwatch.Watch
 
 	workers Peers[link]
+
+	mu     sync.Mutex
+	guards map[string]*diskwatch.Guard // by Question.Feature
+}
+
+func (c *Cluster) guardOf(feature string) *diskwatch.Guard {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.guards == nil {
+		c.guards = map[string]*diskwatch.Guard{}
+	}
+	if c.guards[feature] == nil {
+		c.guards[feature] = new(diskwatch.Guard)
+	}
+	return c.guards[feature]
 }
 
 // link is the connection to one worker.

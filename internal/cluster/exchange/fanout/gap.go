@@ -31,6 +31,8 @@ var (
 
 	errTooOld = errors.New("it runs an older Testudo")
 	errWazuh  = errors.New("it runs Wazuh")
+
+	errDiskStalls = errors.New("its disk doesn't answer")
 )
 
 // Gap is a node that an answer lacks.
@@ -58,6 +60,8 @@ func NewGap(node string, err error) Gap {
 		gap.Reason = Wazuh
 	case errors.Is(err, ErrMalformed), errors.Is(err, ErrTooLong):
 		gap.Reason = Malformed
+	case errors.Is(err, errDiskStalls):
+		gap.Reason = TimedOut
 	case errors.Is(err, context.DeadlineExceeded), errcode.Has(err, errcode.RequestTimeout):
 		gap.Reason = TimedOut
 		gap.Detail = "it doesn't answer in time"

@@ -39,6 +39,10 @@ type Problem struct {
 	others    []Finding // of the other nodes in Nodes, whose texts and remedies may differ
 }
 
+// isAilment reports whether the problem is a replica.Ailment, which the master knows even of a witness or a
+// lost node.
+func (p Problem) isAilment() bool { return p.Election && p.Severity == Critical && p.namesNode }
+
 // Line returns the problem's text, with the names of its nodes.
 func (p Problem) Line() string {
 	if p.namesNode {
@@ -144,10 +148,31 @@ func Assess(reports []Report) Assessment {
 
 	a.markTroubled(reports)
 	a.addGaps(reports)
+	if master := a.cutOffMaster(); master != "" {
+		a.Notes = append(a.Notes, "No worker reaches the master "+master+". If they are running, check that its cluster port is open to them.")
+	}
 	if settling != nil {
 		a.Notes = append(a.Notes, "Files are being compared or transferred for "+ListNodes(settling)+".")
 	}
 	return a
+}
+
+// cutOffMaster returns the name of the only present node, if it has suddenly lost all others.
+func (a *Assessment) cutOffMaster() (name string) {
+	for node, standing := range a.Nodes {
+		isSudden := func(p Problem) bool { return p.Node == node && p.Name == NodeDown.Name && p.Sudden && !p.Planned }
+		switch {
+		case slices.ContainsFunc(a.Problems, isSudden):
+		case name != "" || !standing.IsPresent():
+			return ""
+		default:
+			name = node
+		}
+	}
+	if len(a.Nodes) == 1 {
+		return ""
+	}
+	return name
 }
 
 // standings returns how each node is connected. A node's own report has precedence.
@@ -254,12 +279,19 @@ func isSettling(p Problem, now time.Time) bool {
 // that is at least as severe.
 func (a *Assessment) isExplained(p Problem, all []Problem) bool {
 	isLost := a.Nodes[p.Node] == IsDown || a.Nodes[p.Node] == IsSilent
+	if p.isAilment() {
+		isOwnReport := func(q Problem) bool { return q.Name == p.Name && q.Node == p.Node && !q.isAilment() }
+		return !isLost && slices.ContainsFunc(all, isOwnReport)
+	}
 	if isLost && p.Name != NodeDown.Name && p.Name != NodeRefused.Name {
 		return true
 	}
 	return slices.ContainsFunc(all, func(cause Problem) bool {
 		if p.Name == MemberUnwell.Name && cause.Node == p.Node && cause.Severity == Critical {
 			return true // any critical condition makes a member unready
+		}
+		if p.Name == NodeDown.Name && cause.Node == p.Node && cause.isAilment() && cause.Name == "disk-hung" {
+			return true // not by CoveredBy, because Testudo 0.4 would then hide both
 		}
 		isMutual := slices.Contains(cause.CoveredBy, p.Name)            // neither would be shown
 		reaches := cause.Node == p.Node || cause.Shared && !p.namesNode // no worker may hide the loss of another node

@@ -151,7 +151,7 @@ func TestWorker_ConditionsFitOneReply(t *testing.T) {
 	for i := range maxConditions {
 		board.Raise(status.Declaration{Name: fmt.Sprint(i), Severity: Warning}, strings.Repeat("<", 1<<16), "")
 	}
-	text, err := worker(link{connected: began}, true, board).conditions([]byte("null"))
+	text, err := worker(link{connected: began}, true, board).conditions(t.Context(), []byte("null"))
 	if err != nil || len(text) > fanout.MaxState || !strings.Contains(string(text), `"name":"0"`) {
 		t.Errorf("%d bytes, %v", len(text), err)
 	}

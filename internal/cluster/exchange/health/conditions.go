@@ -28,6 +28,8 @@ const (
 	echoTime = 500 * time.Millisecond
 	// maxConditions limits the conditions of one worker in the master's report.
 	maxConditions = 32
+	// maxOpen is how many of the master's requests a worker answers at a time.
+	maxOpen = 64
 )
 
 // conditionsRequest is the argument of nodeCommand.
@@ -39,6 +41,8 @@ type conditionsRequest struct {
 	Mute *muteness `json:"mute,omitempty"`
 	// LeadMS is set in the rounds, if the worker's clock differs from the others.
 	LeadMS int64 `json:"lead_ms,omitempty"`
+	// Elsewhere is set in the rounds, since Testudo 0.5.
+	Elsewhere *elsewhere `json:"elsewhere,omitempty"`
 }
 
 // workerConditions is a worker's reply to nodeCommand.
@@ -49,10 +53,12 @@ type workerConditions struct {
 	UptimeMS int64             `json:"uptime_ms,omitempty"`
 	NowMS    int64             `json:"now_ms,omitempty"`
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"`
+
+	RefusesAgents bool `json:"refuses_agents,omitempty"` // no other node should send its agents to this worker
 }
 
 // conditions answers nodeCommand with the problems in the worker's own report.
-func (w *Worker) conditions(payload []byte) ([]byte, error) {
+func (w *Worker) conditions(_ context.Context, payload []byte) ([]byte, error) {
 	request, err := fanout.Parse[conditionsRequest](payload)
 	if err != nil {
 		return nil, err
@@ -61,6 +67,7 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 		w.rank.Store(int64(*request.Rank))
 		w.mute.Store(request.Mute)
 		w.cfg.Clock.SetLead(time.Duration(request.LeadMS) * time.Millisecond)
+		w.elsewhere.Store(request.Elsewhere)
 	} else {
 		w.cfg.Recheck()
 	}
@@ -81,6 +88,8 @@ func (w *Worker) conditions(payload []byte) ([]byte, error) {
 			UptimeMS: w.cfg.Health.Age().Milliseconds(),
 			NowMS:    time.Now().UnixMilli(),
 			DiskDays: own.DiskDays,
+
+			RefusesAgents: !w.cfg.TakesAgents(),
 		})
 		if len(text) <= fanout.MaxState {
 			return text, err
@@ -142,6 +151,7 @@ func (r *Report) addOwnConditions(c workerConditions) {
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
 	r.DiskDays = c.DiskDays
+	r.refusesAgents = c.RefusesAgents
 	r.Uptime = time.Duration(c.UptimeMS) * time.Millisecond
 	r.Abridged = c.Total > len(c.Worst)
 	r.addConditions(c.Worst, onNode(r.Node))

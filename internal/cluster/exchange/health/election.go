@@ -181,6 +181,8 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 				f.Text += " If one more voter fails, there is no master."
 			}
 			warnings = append(warnings, f)
+		case m.Ailment.Name != "":
+			warnings = append(warnings, ailmentOf(m))
 		case m.Trouble() != "":
 			warnings = append(warnings, MemberTrouble(m))
 		case !m.Voter && len(s.Members) > 2:
@@ -192,6 +194,15 @@ func memberWarnings(s *replica.Status) (warnings []Finding) {
 		}
 	}
 	return warnings
+}
+
+// ailmentOf returns the finding for a member's critical condition.
+func ailmentOf(m replica.Member) Finding {
+	a := m.Ailment
+	f := FindingOf(status.Condition{Name: a.Name, Title: a.Title, Detail: a.Detail, Remedy: a.Remedy, Severity: Critical})
+	f.Node = m.Name
+	f.Text = onNode(m.Name) + f.Text
+	return f
 }
 
 // MemberTrouble returns the finding about a member that answers, but isn't well.

@@ -124,7 +124,7 @@ var (
 		Name:      "node-down",
 		Severity:  status.Warning,
 		Title:     "The node is down or doesn't answer",
-		CoveredBy: []string{"node-refused"},
+		CoveredBy: []string{"node-refused", "node-unreachable"},
 	}
 	// NodeRefused means that the master has refused a node in the last minute
 	// (docs/troubleshooting.md#find-a-lost-node).
@@ -159,7 +159,7 @@ var (
 		Name:      "member-left-out",
 		Severity:  status.Warning,
 		Title:     "The node takes no part in the election",
-		CoveredBy: []string{"masters-node-problem"},
+		CoveredBy: []string{"masters-node-problem", "disk-hung", "node-unreachable"},
 	}
 	// MemberUnwell means that a standby or witness answers, but has a problem, isn't ready or doesn't
 	// vote yet (docs/reference/diagnosis.md#ctl-masters).
@@ -167,7 +167,7 @@ var (
 		Name:      "member-not-ready",
 		Severity:  status.Warning,
 		Title:     "A member of the election isn't ready",
-		CoveredBy: []string{"masters-node-problem", "member-left-out", "stores-failing", "not-ready"},
+		CoveredBy: []string{"masters-node-problem", "member-left-out", "stores-failing", "not-ready", "node-unreachable"},
 	}
 	// FilesBehind means that a worker's files haven't matched the master's for 30 s (docs/files.md).
 	FilesBehind = status.Declaration{

@@ -80,6 +80,8 @@ type Report struct {
 
 	Uptime time.Duration `json:"-"` // how long the node has run, or 0 if unknown; only the rounds need it
 
+	refusesAgents bool // see workerConditions
+
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"` // how long the node's disks last; nil if unknown
 
 	// Remark is a sentence of the master that goes with the verdict, but is no problem.

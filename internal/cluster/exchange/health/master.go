@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/cluster/exchange/fanout"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/trustedtime"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -33,16 +35,17 @@ type Registry interface {
 
 // MasterConfig configures a Master.
 type MasterConfig struct {
-	Cluster    *fanout.Cluster
-	Registry   func() Registry // returns the master's peers; called only once the node is running
-	Snapshot   func(member.Member) nodeinfo.Snapshot
-	LeftOut    func(worker string) (files []filesync.LeftOut, total int) // files that can't be sent to a worker; see filesync.Master.LeftOut
-	Health     *status.Board
-	Recheck    func()        // brings Health up to date before an operator gets a report; may be nil
-	Silence    time.Duration // how long a worker may be silent before it is disconnected
-	Started    time.Time
-	Identity   *identity.Holder // the master's own; may be nil
-	Components *status.Registry // components whose status implements Explainer add findings; may be nil
+	Cluster     *fanout.Cluster
+	Registry    func() Registry // returns the master's peers; called only once the node is running
+	Snapshot    func(member.Member) nodeinfo.Snapshot
+	LeftOut     func(worker string) (files []filesync.LeftOut, total int) // files that can't be sent to a worker; see filesync.Master.LeftOut
+	Health      *status.Board
+	Recheck     func()        // brings Health up to date before an operator gets a report; may be nil
+	TakesAgents func() bool   // reports whether other nodes may send their agents to this one; nil means always
+	Silence     time.Duration // how long a worker may be silent before it is disconnected
+	Started     time.Time
+	Identity    *identity.Holder // the master's own; may be nil
+	Components  *status.Registry // components whose status implements Explainer add findings; may be nil
 	// Revoke withdraws a node's identity and ends its session. It returns the node's role, or ""
 	// if it has no identity. It may be nil.
 	Revoke func(ctx context.Context, name string) (identity.Role, error)
@@ -64,6 +67,11 @@ type Master struct {
 	name   string
 	clocks clocks
 	unfit  []string // the workers that couldn't have reported the master's loss in the last Round
+
+	takers atomic.Pointer[[]string] // the workers that took agents in the last Round
+
+	// The stores behind MasterConfig.Remark, Snapshot and LeftOut may wait for the master's disk.
+	remarkGuard, progressGuard diskwatch.Guard
 }
 
 // NewMaster returns a Master that reports from the sources in cfg.
@@ -71,7 +79,12 @@ func NewMaster(cfg MasterConfig) *Master {
 	if cfg.Recheck == nil {
 		cfg.Recheck = func() {}
 	}
-	return &Master{cfg: cfg, name: cfg.Cluster.Self}
+	if cfg.TakesAgents == nil {
+		cfg.TakesAgents = func() bool { return true }
+	}
+	m := &Master{cfg: cfg, name: cfg.Cluster.Self}
+	m.takers.Store(new([]string))
+	return m
 }
 
 // Offer implements [member.Exchange]. It answers Command,
@@ -180,7 +193,7 @@ func (m *Master) reportSelf(registry Registry, verdict clockVerdict) Report {
 		r.Witnesses = e.witnesses
 	}
 	if m.cfg.Remark != nil {
-		r.Remark = m.cfg.Remark()
+		r.Remark, _ = diskwatch.Call(m.cfg.Cluster.Disks, &m.remarkGuard, diskwatch.Moment, m.cfg.Remark)
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
 	r.addComponents(m.cfg.Components)
@@ -311,12 +324,14 @@ func (m *Master) reportUnknown(registry Registry, name string) Report {
 func (m *Master) reportConnected(registry Registry, w member.Member, verdict clockVerdict) Report {
 	r := Report{Node: w.Name, ToldBy: m.name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
-	s := m.cfg.Snapshot(w)
-	m.addSilence(&r, &s)
 	r.addClock(verdict)
-	m.addFiles(&r, w, &s.Files)
-	r.addTransferProblem(statesFailing, s.Info.Problem, "Storing the states of its agents in this master's database")
-	r.addTransferProblem(groupsFailing, s.Groups.Problem, "Storing the groups of agents in its database")
+	progress, ok := diskwatch.Call(m.cfg.Cluster.Disks, &m.progressGuard, diskwatch.Moment, func() []Finding { return m.progressOf(w) })
+	if !ok {
+		r.add(Finding{Severity: Note, Text: "Whether it is in sync is unknown while the master's disk doesn't answer."})
+	}
+	for _, f := range progress {
+		r.add(f)
+	}
 	m.addRefusals(&r, registry, w.Name)
 	conditions := m.cfg.Health.All()
 	wrong := make([]string, len(conditions))
@@ -330,6 +345,17 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 		})
 	}
 	return r.summarisedAsConnected()
+}
+
+// progressOf returns the findings about the exchanges with a connected worker.
+func (m *Master) progressOf(w member.Member) []Finding {
+	var r Report
+	s := m.cfg.Snapshot(w)
+	m.addSilence(&r, &s)
+	m.addFiles(&r, w, &s.Files)
+	r.addTransferProblem(statesFailing, s.Info.Problem, "Storing the states of its agents in this master's database")
+	r.addTransferProblem(groupsFailing, s.Groups.Problem, "Storing the groups of agents in its database")
+	return r.Findings
 }
 
 // summarisedAsConnected returns r, sorted and with the summary for a connected worker.

@@ -1,9 +1,14 @@
 package health
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"slices"
+	"strings"
 	"time"
+
+	"testudo/internal/platform/logging"
 )
 
 // RoundInterval is the time between two calls of Master.Round, and of Worker.Round.
@@ -16,6 +21,7 @@ func (m *Master) Round(ctx context.Context) Assessment {
 	requests := m.assignDuties(reports)
 	m.tellLeads(requests)
 	m.addWorkersConditions(ctx, reports, m.name, requests)
+	m.noteTakers(reports)
 
 	m.unfit = nil
 	for _, r := range reports {
@@ -40,6 +46,7 @@ func (m *Master) Own() Assessment {
 func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
 	requests := map[string]conditionsRequest{}
 	mute := m.muteness()
+	takesAgents := m.cfg.TakesAgents()
 	next := 0
 	var standbys []string
 	if e := FindElection(m.cfg.Components); e != nil && len(e.Eligible) > 1 {
@@ -48,7 +55,7 @@ func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
 	}
 
 	for _, r := range reports {
-		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute}
+		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute, Elsewhere: m.elsewhereFor(r.Node, takesAgents)}
 		isConnected := r.Node != m.name && (r.State == Well || r.State == Behind)
 		if !isConnected || slices.Contains(m.unfit, r.Node) {
 			continue
@@ -68,21 +75,35 @@ type muteness struct {
 	Master   string `json:"master"`
 	Cause    string `json:"cause"`
 	Reporter string `json:"reporter"`
+	// Detail and Remedy come from the master's condition, since Testudo 0.5.
+	Detail string `json:"detail,omitempty"`
+	Remedy string `json:"remedy,omitempty"`
 }
 
 // muteness returns nil if the master can raise alerts.
 func (m *Master) muteness() *muteness {
 	for _, c := range m.cfg.Health.All() {
 		if c.Severity == Critical && c.StopsAlerts {
-			return &muteness{Master: m.name, Cause: c.Title}
+			return &muteness{Master: m.name, Cause: c.Title, Detail: shorten(c.Detail), Remedy: shorten(c.Remedy)}
 		}
 	}
 	return nil
 }
 
+// shorten cuts a text so that two of them fit into a request of fanout.MaxRequest bytes.
+func shorten(text string) string {
+	const limit = 250
+	for cut := limit; ; cut /= 2 {
+		short := logging.Shorten(text, cut)
+		if encoded, _ := json.Marshal(short); len(encoded) <= limit+len(`"…"`) { // a string can be encoded
+			return short
+		}
+	}
+}
+
 func (m *muteness) finding() Finding {
 	detail := "The master " + m.Master + " reports: " + m.Cause + ". All alerts about the cluster wait until that ends."
-	return FindingOf(MasterMute.With(detail, "Run 'testudo doctor' on the master."))
+	return FindingOf(MasterMute.With(strings.TrimSpace(detail+" "+m.Detail), cmp.Or(m.Remedy, "Run 'testudo doctor' on the master.")))
 }
 
 // Duty says which of its problems a worker must turn into alerts, because no master does.

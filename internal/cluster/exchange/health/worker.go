@@ -29,13 +29,14 @@ type Link interface {
 
 // WorkerConfig configures a Worker.
 type WorkerConfig struct {
-	Name       string
-	Link       func() Link                                        // called only while the node runs
-	InStep     func() bool                                        // reports whether the files have matched the master's at least once
-	NodeHealth func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
-	Health     *status.Board
-	Recheck    func() // see MasterConfig
-	Started    time.Time
+	Name        string
+	Link        func() Link                                        // called only while the node runs
+	InStep      func() bool                                        // reports whether the files have matched the master's at least once
+	NodeHealth  func(ctx context.Context) (nodeinfo.Health, error) // asks the master for the health of all nodes
+	Health      *status.Board
+	Recheck     func()      // see MasterConfig
+	TakesAgents func() bool // see MasterConfig
+	Started     time.Time
 	// Enrolment is nil if agents can't enrol at this node.
 	Enrolment  Enrolment
 	IsPortOpen func() bool      // reports whether the settings open the enrolment port now; nil means always
@@ -51,8 +52,9 @@ type Worker struct {
 	calls fanout.Worker
 
 	// From the master's latest round.
-	rank atomic.Int64 // see Duty.Rank
-	mute atomic.Pointer[muteness]
+	rank      atomic.Int64 // see Duty.Rank
+	mute      atomic.Pointer[muteness]
+	elsewhere atomic.Pointer[elsewhere]
 }
 
 // NewWorker returns a Worker. It has no master until Offer gives it a session.
@@ -60,12 +62,18 @@ func NewWorker(cfg WorkerConfig) *Worker {
 	if cfg.Recheck == nil {
 		cfg.Recheck = func() {}
 	}
+	if cfg.TakesAgents == nil {
+		cfg.TakesAgents = func() bool { return true }
+	}
 	return &Worker{cfg: cfg}
 }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
-	return w.calls.Offer(protocol, s, mux, w.conditions)
+	mux.Offer(protocol.Feature)
+	// The request overtakes the others, whose handlers may be stuck behind the worker's disk.
+	mux.HandleLateControl(protocol.NodeCommand, session.InBackground(maxOpen, fanout.MaxRequest, w.conditions))
+	return w.calls.Track(s)
 }
 
 // Ask answers the "t_why" command, which requests reports on one node or all nodes. If
@@ -147,6 +155,9 @@ func (w *Worker) reportWithoutMaster(name string, err error) Report {
 		text := "It is connected to its master, but gets no answer. " + sentence(logging.Quote(err.Error()))
 		if errors.Is(err, session.ErrClosed) {
 			text = "Its connection to the master has just ended."
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			advice = "Check that the master runs, and the firewalls and routes on the way to " + w.cfg.Link().MasterAddress() + "."
 		}
 		f := Declared(NoMaster, Finding{Code: code, Remedy: advice, Text: text})
 		r.add(f.after(w.cfg.Link().MasterParting()))

@@ -1,0 +1,40 @@
+package health
+
+// This file tells each node whether its agents have another node to go to. A node must know that
+// beforehand, because it can't ask once its disk hangs.
+
+// elsewhere says which nodes, other than the one that gets it, took agents in the master's last round.
+type elsewhere struct {
+	Master bool `json:"master"`
+	Worker bool `json:"worker"`
+}
+
+// noteTakers records the workers that take agents. One that runs Wazuh or Testudo 0.4 doesn't say,
+// and counts while it is connected.
+func (m *Master) noteTakers(reports []Report) {
+	var names []string
+	for _, r := range reports {
+		isConnected := r.State == Well || r.State == Behind
+		isLost := r.Silent && !r.Busy
+		if r.Node != m.name && isConnected && !isLost && !r.refusesAgents {
+			names = append(names, r.Node)
+		}
+	}
+	m.takers.Store(&names)
+}
+
+// elsewhereFor returns the other nodes that take agents, for a worker.
+func (m *Master) elsewhereFor(worker string, masterTakes bool) *elsewhere {
+	takers := *m.takers.Load()
+	return &elsewhere{Master: masterTakes, Worker: len(takers) > 1 || len(takers) == 1 && takers[0] != worker}
+}
+
+// OthersTakeAgents reports whether a worker took agents in the last Round.
+func (m *Master) OthersTakeAgents() bool { return len(*m.takers.Load()) > 0 }
+
+// OthersTakeAgents reports whether another node took agents when the master last said so. It is
+// true if the master doesn't say.
+func (w *Worker) OthersTakeAgents() bool {
+	e := w.elsewhere.Load()
+	return e == nil || e.Worker || e.Master && w.calls.Master() != nil
+}
