@@ -80,7 +80,9 @@ func (m *Monitor) recordSent(ctx context.Context) error {
 
 	changes := ledger.Records{}
 	for _, disconnection := range m.sent {
-		changes[slotOf(disconnection.ID)] = fmt.Appendf(nil, slotFormat, int(disconnection.ID), time.Now().Unix())
+		if !m.c.IsEphemeral(disconnection.ID) { // it has had no event, and its ids would fill the table
+			changes[slotOf(disconnection.ID)] = fmt.Appendf(nil, slotFormat, int(disconnection.ID), time.Now().Unix())
+		}
 	}
 	m.sent = nil
 	if m.store == nil {
