@@ -89,7 +89,7 @@ func TestRemovedAgent_StaysWithItsGroup(t *testing.T) {
 	admin = c.LogIn(c.WaitMaster(worker, other))
 	wantEventually(t, func() string { return team.get(shopInbox + "+not+word").text() }, "Break-in", true)
 	list := team.get(shopInbox + "+not+word")
-	wantIn(t, team.get(list.link("Break-in")).text(), "Break-in")
+	wantIn(t, team.get(list.link("Break-in")).text(), "web-01 [no longer registered] (group web)")
 	closed := team.post(list, "/page/inbox/close", url.Values{"ticket": ticketsIn(list), "reason": {"Expected"}, "back": {shopInbox}})
 	wantIn(t, closed.text(), "You closed")
 
