@@ -69,11 +69,10 @@ func (m *Master) Run(ctx context.Context) error {
 	w := watch{grace: m.Grace, clock: m.Clock}
 	for lifecycle.WaitTick(ctx, min(interval, max(m.Grace/4, time.Second/4))) {
 		absent, err := m.absent(ctx)
-		if err != nil {
-			break // ctx has ended
+		if err == nil {
+			canHear := len(m.Cluster.Absent()) == 0 && !m.IsDeaf()
+			err = m.removeAll(ctx, w.update(time.Now(), absent, canHear))
 		}
-		canHear := len(m.Cluster.Absent()) == 0 && !m.IsDeaf()
-		err = m.removeAll(ctx, w.update(time.Now(), absent, canHear))
 		if err == nil {
 			m.failing.Recovered(m.Log, "Agents of ephemeral groups can be removed again.")
 		} else if ctx.Err() == nil {
