@@ -7,12 +7,14 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
 
 	"testudo/internal/lab/poll"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/tcpport"
 )
 
 // Run runs a command of the node's program in the node's home, such as "ctl invite", and
@@ -48,9 +50,10 @@ func (n *Node) Measure(ctx context.Context, args ...string) (usage Usage, err er
 func (n *Node) runCommand(ctx context.Context, input string, args []string, run func(*exec.Cmd) error) (string, error) {
 	n.mu.Lock()
 	cmd := exec.CommandContext(ctx, n.program, append(args, "--home", n.Home)...) //nolint:gosec // this very program
+	cmd.Env = append(environment(), n.env...)
 	n.mu.Unlock()
 	var out, problem bytes.Buffer
-	cmd.Args[0], cmd.Env, cmd.Stdin, cmd.Stderr = "testudo", environment(), strings.NewReader(input), &problem
+	cmd.Args[0], cmd.Stdin, cmd.Stderr = "testudo", strings.NewReader(input), &problem
 	cmd.Stdout = &out
 	err := run(cmd)
 	if err != nil {
@@ -84,10 +87,27 @@ func (c *Cluster) joinAll(ctx context.Context, others []*Node) (err error) {
 	return nil
 }
 
+// NewWorker returns a further worker of a cluster with Options.Join. It has no home until it joins,
+// and isn't among Nodes. After its last run, call release.
+func (c *Cluster) NewWorker(name string) (n *Node, release func() error, err error) {
+	ports, freePorts, err := tcpport.Reserve(portsPerNode)
+	if err != nil {
+		return nil, nil, err
+	}
+	n = c.newWorker(name, c.nodes[0].Port, ports)
+	n.Home = filepath.Join(c.dir, name)
+	release = func() error {
+		<-n.Ended()
+		freePorts()
+		return errors.Join(os.RemoveAll(n.Home), removeFile(n.OutputPath()))
+	}
+	return n, release, nil
+}
+
 // Join lets the stopped node join with an invitation of master. It creates the node's home, or
-// gives an existing home a new identity.
-func (n *Node) Join(ctx context.Context, master *Node) error {
-	invite := []string{"ctl", "invite"}
+// gives an existing home a new identity. The flags are for "ctl invite".
+func (n *Node) Join(ctx context.Context, master *Node, flags ...string) error {
+	invite := append([]string{"ctl", "invite"}, flags...)
 	switch {
 	case n.Role == roleWitness:
 		invite = append(invite, "--witness")

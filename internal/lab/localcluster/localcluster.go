@@ -150,14 +150,8 @@ func (c *Cluster) plan() ([]*Node, error) {
 	c.freePorts = release
 	nodes := make([]*Node, count)
 	for i := range nodes {
-		own := ports[portsPerNode*i:]
-		n := &Node{
-			Name: fmt.Sprintf("worker%d", i), Role: "worker", Port: ports[0], ElectionPort: own[0], Eligible: i < o.Masters,
-			Metrics: loopback(own[1]), EnrolPort: own[2], AgentPort: own[3], cluster: c, program: c.program,
-		}
-		if o.API {
-			n.APIPort = own[4]
-		}
+		n := c.newWorker(fmt.Sprintf("worker%d", i), ports[0], ports[portsPerNode*i:])
+		n.Eligible = i < o.Masters
 		if i == 0 {
 			n.Name, n.Role = "master", "master"
 		}
@@ -173,6 +167,18 @@ func (c *Cluster) plan() ([]*Node, error) {
 		n.Home, nodes[i] = filepath.Join(c.dir, n.Name), n
 	}
 	return nodes, nil
+}
+
+// newWorker returns a node that uses the first portsPerNode of own.
+func (c *Cluster) newWorker(name string, clusterPort int, own []int) *Node {
+	n := &Node{
+		Name: name, Role: "worker", Port: clusterPort, ElectionPort: own[0],
+		Metrics: loopback(own[1]), EnrolPort: own[2], AgentPort: own[3], cluster: c, program: c.program,
+	}
+	if c.options.API {
+		n.APIPort = own[4]
+	}
+	return n
 }
 
 func (c *Cluster) makeHomes(ctx context.Context) error {

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -53,6 +54,7 @@ type Node struct {
 
 	mu      sync.Mutex
 	program string   // the executable for the next Start
+	env     []string // see SetEnv
 	last    *process // the most recent process, running or not; nil before the first Start
 }
 
@@ -124,6 +126,13 @@ func (n *Node) SetProgram(path string) {
 	n.program = path
 }
 
+// SetEnv sets a variable for the node's next runs, and for the commands in its home.
+func (n *Node) SetEnv(name, value string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.env = append(n.env, name+"="+value) // the last value of a name counts
+}
+
 func (n *Node) command(output *os.File) *exec.Cmd {
 	args := append([]string{"node", "--home", n.Home, "-r", "-q"}, n.cluster.options.Flags...)
 	if n.Role == roleWitness && !n.cluster.options.Join {
@@ -132,7 +141,7 @@ func (n *Node) command(output *os.File) *exec.Cmd {
 	cmd := exec.CommandContext(n.cluster.life, n.program, args...) //nolint:gosec // this very program
 	cmd.Args[0] = "testudo"
 	cmd.Dir = n.Home
-	cmd.Env = append(environment(), n.cluster.options.Env...)
+	cmd.Env = slices.Concat(environment(), n.cluster.options.Env, n.env)
 	cmd.Stdout, cmd.Stderr = output, output
 	cmd.SysProcAttr = attributes()
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }

@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/api/access/password"
 	"testudo/internal/cli"
+	"testudo/internal/testkit/clockshift"
 	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/testlog"
 )
@@ -26,6 +27,9 @@ const SoakVariable = "TESTUDO_SOAK"
 func Setup(m *testing.M) testlog.M {
 	password.Default = password.Cheap
 	if filepath.Base(os.Args[0]) == "testudo" {
+		if err := clockshift.Follow(); err != nil {
+			panic(err)
+		}
 		os.Exit(cli.Main(os.Args, cli.Streams{Out: os.Stdout, Err: os.Stderr}))
 	}
 	if os.Getenv(SoakVariable) == "" { // a soak needs a real disk, and copes with midnight

@@ -17,6 +17,15 @@ func mayMount() error {
 	})
 }
 
+func mayMountImage() error {
+	return inTempDir(func(dir string) error {
+		const trial = `mkfs.ext4 -q image 4M && mkdir disk && mount -o loop image disk && trap 'umount disk' EXIT && fsfreeze -f disk && fsfreeze -u disk`
+		cmd := exec.Command("/bin/sh", "-c", trial)
+		cmd.Dir = dir
+		return unless(cmd.Run() == nil, "can't mount and freeze an ext4 image")
+	})
+}
+
 func mayUnshareNetwork() error {
 	return unless(starts(&syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWNET}), "can't create a network namespace")
 }

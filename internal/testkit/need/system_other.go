@@ -6,6 +6,7 @@ package need
 // Linux.
 
 func mayMount() error          { return nil }
+func mayMountImage() error     { return nil }
 func mayUnshareNetwork() error { return nil }
 func mayUnshareUser() error    { return nil }
 func mayBindLowPorts() error   { return nil }

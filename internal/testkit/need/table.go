@@ -156,6 +156,8 @@ var (
 	// Mount is the right to mount a tmpfs.
 	Mount            = row(Need{tests: "full disks, and root's commands in a user's home", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayMount)})
 	NetworkNamespace = row(Need{tests: "listening at every address, and blocking addresses", remedy: "run the tests with CAP_SYS_ADMIN", find: noPath(mayUnshareNetwork)})
+	// LoopDevice is the right to mount a file as a disk, with the programs that make and freeze it.
+	LoopDevice = row(Need{tests: "power cuts and hanging disks", remedy: "install e2fsprogs, and run the tests as root", find: noPath(mayMountImage)})
 	// UserNamespace is the right to create a user namespace and to mount in it.
 	UserNamespace = row(Need{tests: "files that are mount points", remedy: "allow user namespaces", find: noPath(mayUnshareUser)})
 )
@@ -166,6 +168,11 @@ var (
 		tests:  "TCP states, lost datagrams and times of change",
 		remedy: "run the tests on Linux",
 		find:   noPath(func() error { return unless(runtime.GOOS == "linux", "the system is "+runtime.GOOS) }),
+	})
+	ShiftedClocks = row(Need{
+		tests:  "nodes with wrong clocks, and days that pass",
+		remedy: "run the tests on Linux on amd64",
+		find:   noPath(func() error { return unless(runtime.GOOS+runtime.GOARCH == "linuxamd64", "the machine is another") }),
 	})
 	Proc    = row(Need{tests: "examining other processes", remedy: "mount /proc", find: opens("/proc/self/cmdline")})
 	DevFull = row(Need{tests: "writes that fail", remedy: "run the tests on Linux", find: opens("/dev/full")})
