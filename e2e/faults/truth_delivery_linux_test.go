@@ -18,7 +18,9 @@ import (
 // delivery to Splunk that a kill has interrupted.
 type truthCollector struct {
 	isRefusing atomic.Bool
-	logs       sync.Map // the texts that have arrived
+
+	mu       sync.Mutex
+	arrivals map[string]int // by the text of the line
 }
 
 func (c *truthCollector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -32,12 +34,21 @@ func (c *truthCollector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	for in := json.NewDecoder(r.Body); in.Decode(&envelope) == nil; {
-		c.logs.Store(envelope.Event.Log, true)
+		c.mu.Lock()
+		c.arrivals[envelope.Event.Log]++
+		c.mu.Unlock()
 	}
+}
+
+func (c *truthCollector) arrivalsOf(line *logLine) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.arrivals[line.text]
 }
 
 // addCollector starts the collector, and names it in the first master's settings.
 func (w *truth) addCollector(n *localcluster.Node) {
+	w.collector.arrivals = map[string]int{}
 	server := httptest.NewServer(&w.collector)
 	w.t.Cleanup(server.Close)
 	section := "<integration><name>splunk</name><hook_url>" + server.URL + "</hook_url><api_key>token</api_key><rule_id>100530</rule_id></integration>"
@@ -58,13 +69,16 @@ func (w *truth) refuseAlerts() {
 	})
 }
 
-// askCollector demands every sale that a search has found on a running node.
+// askCollector demands every sale that a search has found on a running node, once.
 func (w *truth) askCollector(*machine) string {
 	return w.judgeHosts(func(h *truthHost) string {
 		for _, line := range h.lines {
 			isDue := line.isFound && !line.isLost && line.stay.at.isPresent() && strings.HasPrefix(line.text, "sold ")
-			if _, hasArrived := w.collector.logs.Load(line.text); isDue && !hasArrived {
+			switch arrivals := w.collector.arrivalsOf(line); {
+			case isDue && arrivals == 0:
 				return fmt.Sprintf("has sent %q to %s, but the collector lacks it", line.text, line.stay.at.Name)
+			case arrivals > 1 && !line.mayRepeat && !line.stay.isKilled:
+				return w.lie(fmt.Sprintf("has sent %q to %s, and the collector has got it %d times", line.text, line.stay.at.Name, arrivals))
 			}
 		}
 		return ""

@@ -41,6 +41,7 @@ type truthHost struct {
 
 	retrySeconds, queueSize int // retry_interval and logcollector.queue_size
 
+	config      fakeagent.Config
 	agent       *agentmodel.Agent
 	packages    *agentmodel.Table
 	inventories []string // its packages over time, from the last that an answer has shown
@@ -75,7 +76,11 @@ type logLine struct {
 	stay    *hostStay // nil until it is sent
 	rule    int       // the oldest version of the rule that it may meet
 	isFound bool      // a search has found it
+	foundIn int       // the number of the step in which it was first found
 	isLost  bool      // its alert went with a disk
+
+	isMisdated bool // its alert may have the time of a wrong clock
+	mayRepeat  bool // its node may have forgotten that it has delivered the alert
 }
 
 // newTruthHost starts the nth agent, which lists all nodes and begins with the nth.
@@ -99,7 +104,7 @@ func newTruthHost(w *truth, nth int) *truthHost {
 	for _, m := range slices.Concat(w.machines[nth:], w.machines[:nth]) {
 		c.Servers = append(c.Servers, fakeagent.Server{Address: m.AgentAddress()})
 	}
-	h.id, h.name = c.Key.Text, c.Key.Name
+	h.config, h.id, h.name = c, c.Key.Text, c.Key.Name
 	tables := agentmodel.Inventory(uint32(nth), 10)
 	h.packages = tableOf(tables, "packages")
 	h.installs = map[findingChange]*hostStay{}
@@ -204,6 +209,11 @@ func (h *truthHost) flipCheck() {
 	h.w.record(func() { h.queue(message, &logLine{text: fmt.Sprintf("scan %s-%d", h.id, h.flips)}) })
 }
 
+// dialerFrom returns a dialer for a machine with another address.
+func dialerFrom(address string) *net.Dialer {
+	return &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.ParseIP(address)}}
+}
+
 var errNoRoute = errors.New("the test has cut this route")
 
 func (h *truthHost) checkRoute(_, address string, _ syscall.RawConn) (err error) {
@@ -257,7 +267,7 @@ func (h *truthHost) Sent(count int) {
 
 func (h *truthHost) Acknowledged(time.Duration) {
 	h.w.record(func() {
-		if h.stay.at.isCutOff || h.w.isFixedMasterCutOff() {
+		if h.w.isUnheard(h.stay.at) {
 			return
 		}
 		if h.isAbsent() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/need"
 )
 
 // The tests in the files truth_* keep a model of what has happened to a cluster, and compare
@@ -64,13 +65,24 @@ func TestTruth_Random(t *testing.T) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 53))
-			w := newTruth(t, shapes[seed%uint64(len(shapes))])
+			w := newTruth(t, shapes[seed%uint64(len(shapes))]+optionalShapes())
 			for range randomSteps {
 				w.play(w.chooseStep(random))
 			}
 			w.finish()
 		})
 	}
+}
+
+// optionalShapes returns the words of a shape that not every machine allows, if this one does.
+func optionalShapes() (words string) {
+	if _, err := need.ShiftedClocks.Find(); err == nil {
+		words += " clocks"
+	}
+	if _, err := need.LoopDevice.Find(); err == nil {
+		words += " disks"
+	}
+	return words
 }
 
 // chooseStep returns the name of a possible step. Each kind of step is as likely as any other.

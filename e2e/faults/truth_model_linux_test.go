@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"encoding/pem"
 	"fmt"
 	"net/http"
 	"os"
@@ -13,11 +14,15 @@ import (
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/installation/certificate"
 	"testudo/internal/installation/config"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/clockshift"
 	"testudo/internal/testkit/e2e"
+	"testudo/internal/testkit/faultdisk"
 	"testudo/internal/testkit/long"
+	"testudo/internal/testkit/shortdir"
 )
 
 const (
@@ -33,6 +38,7 @@ const (
 type truth struct {
 	t         *testing.T
 	fleet     *localcluster.Cluster
+	dir       string // holds the homes
 	shape     string
 	isElected bool
 	isProxied bool
@@ -48,12 +54,17 @@ type truth struct {
 	hasLied   bool // see lie
 	hasLost   bool // a disk was lost
 
+	passed          time.Duration // on all clocks, beyond the real time
+	outages, pauses int           // how often days have passed with the nodes ended, and with them running
+	wrongClock      *machine      // nil if all clocks are right
+
 	collector truthCollector
+	shipper   truthShipper
 	bucket    *truthBucket // nil unless the shape has one
 
 	isInStep atomic.Bool // the hosts write log lines
 
-	mu sync.Mutex // guards the hosts' records, and a machine's isKilled, isCutOff, rule and refusals
+	mu sync.Mutex // guards the hosts' records, and a machine's isKilled, isCutOff, isHung, rule and refusals
 }
 
 // machine is a node and its state in the model.
@@ -62,7 +73,11 @@ type machine struct {
 	address      *proxy // leads to the node's cluster port, as a DNS name does; nil unless proxied
 	admin, clerk *client.Client
 
-	isDown, isKilled, isCutOff, isDrained, isForgotten, isDiskLost bool
+	disk  *faultdisk.Disk   // nil unless the shape has disks
+	clock *clockshift.Clock // nil unless the shape has clocks
+	zone  string            // "" for the test's
+
+	isDown, isKilled, isCutOff, isUnreachable, isHung, isDrained, isForgotten, isDiskLost bool
 
 	rule     int // the oldest version of the rule that the node may use
 	refusals int // attempts of agents that found its port closed
@@ -91,7 +106,8 @@ func newTruth(t *testing.T, shape string) *truth {
 func planTruth(t *testing.T, shape string) *truth {
 	w := &truth{t: t, shape: shape, since: "24h", isElected: strings.Contains(shape, "elected"), isProxied: strings.Contains(shape, "proxied")}
 	o := localcluster.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
-	o.Ruleset = truthRuleset
+	w.dir = shortdir.New(t)
+	o.Dir, o.Keep, o.Ruleset = w.dir, true, truthRuleset
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
 	}
@@ -109,7 +125,10 @@ func (w *truth) startMachines() {
 		w.trust(m)
 	}
 	w.addShop()
+	w.addShipper()
 	w.importFeed()
+	w.addExpiringState()
+	w.syncDisks()
 }
 
 func (w *truth) startHosts() {
@@ -123,6 +142,8 @@ func (w *truth) startHosts() {
 func (w *truth) addMachine(n *localcluster.Node) (address string) {
 	m := &machine{Node: n}
 	w.machines = append(w.machines, m)
+	w.addDisk(m)
+	w.addClock(m)
 	if w.isProxied {
 		address = fmt.Sprint("127.0.0.2:", n.ElectionPort)
 		m.address = newProxyAt(w.t, address)
@@ -167,10 +188,20 @@ func (w *truth) trust(m *machine) {
 }
 
 func (w *truth) newClient(m *machine, user string) *client.Client {
-	api, err := client.New(client.Config{URL: m.APIURL(), User: user, Password: w.fleet.APIPassword(), CAFile: m.APICertificate()})
+	c := w.clientConfig(m)
+	c.User, c.Password = user, w.fleet.APIPassword()
+	api, err := client.New(c)
 	check.Must(w.t, err)
 	w.t.Cleanup(api.Close)
 	return api
+}
+
+// clientConfig pins the node's certificate, which may be of a day that the test's clock hasn't reached.
+func (w *truth) clientConfig(m *machine) client.Config {
+	text, err := os.ReadFile(m.APICertificate())
+	check.Must(w.t, err)
+	block, _ := pem.Decode(text)
+	return client.Config{URL: m.APIURL(), Fingerprint: certificate.Fingerprint(block.Bytes)}
 }
 
 // addShop creates shopGroup and shopUser.
@@ -202,19 +233,24 @@ func (w *truth) explainFailure(shape string) {
 	}
 }
 
-// isPresent reports whether the node runs, belongs to the cluster and can reach the others.
-func (m *machine) isPresent() bool { return !m.isDown && !m.isCutOff && !m.isForgotten }
+// isPresent reports whether the node works, belongs to the cluster and can reach the others.
+func (m *machine) isPresent() bool { return !m.isDown && !m.isHung && !m.isCutOff && !m.isForgotten }
 
-func (m *machine) takesAgents() bool { return !m.isDown && !m.isDrained && !m.isForgotten }
+func (m *machine) takesAgents() bool { return !m.isDown && !m.isHung && !m.isDrained && !m.isForgotten }
+
+// isCalm reports whether no node has a fault, or is drained.
+func (w *truth) isCalm() bool {
+	return !slices.ContainsFunc(w.machines, func(m *machine) bool { return !m.isPresent() || m.isUnreachable || m.isDrained })
+}
 
 // selectMachines returns the machines for which has is true.
 func (w *truth) selectMachines(has func(*machine) bool) []*machine {
 	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return !has(m) })
 }
 
-// presentVoters returns the master-eligible nodes that are present, without except.
+// presentVoters returns the master-eligible nodes that are present and can be reached, without except.
 func (w *truth) presentVoters(except *machine) []*machine {
-	return w.selectMachines(func(m *machine) bool { return m != except && m.Eligible && m.isPresent() })
+	return w.selectMachines(func(m *machine) bool { return m != except && m.Eligible && m.isPresent() && !m.isUnreachable })
 }
 
 // hasMaster reports whether the nodes that are present must have a master.
@@ -225,7 +261,11 @@ func (w *truth) hasMaster() bool {
 	return w.machines[0].isPresent()
 }
 
-func (w *truth) isFixedMasterCutOff() bool { return !w.isElected && w.machines[0].isCutOff }
+// isUnheard reports whether the master may not hear of the agents at m. The caller holds truth.mu.
+func (w *truth) isUnheard(m *machine) bool {
+	first := w.machines[0]
+	return m.isCutOff || m.isHung || !w.isElected && (first.isCutOff || first.isHung)
+}
 
 // reachesMaster reports whether m must be the master or its worker.
 func (w *truth) reachesMaster(m *machine) bool { return m.isPresent() && w.hasMaster() }

@@ -2,6 +2,7 @@ package faults
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -21,7 +22,10 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askStatus,
 	(*truth).askAgents,
 	(*truth).askAlerts,
+	(*truth).askShipped,
 	(*truth).askCollector,
+	(*truth).askOutages,
+	(*truth).askKeptSilence,
 	(*truth).askOldDays,
 	(*truth).askQuotes,
 	(*truth).askVisits,
@@ -140,15 +144,47 @@ func (w *truth) askHosts(*machine) string {
 	})
 }
 
-func (w *truth) askStatus(m *machine) string {
-	type problem struct{ Name, Node, Text string }
-	var status struct {
-		Well     bool
-		Problems []problem
-	}
+// problem is a finding of "testudo status".
+type problem struct{ Name, Node, Text string }
+
+// names reports whether the problem is about a node or an agent.
+func (p problem) names(subject string) bool {
+	return p.Node == subject || strings.Contains(p.Text, subject)
+}
+
+type statusAnswer struct {
+	Well     bool
+	Problems []problem
+}
+
+func (m *machine) status() (status statusAnswer, _ error) {
 	output, _ := m.command("status", "--json")
 	if err := json.Unmarshal([]byte(output), &status); err != nil {
-		return "status: " + output
+		return status, errors.New("status: " + output)
+	}
+	return status, nil
+}
+
+// awaitProblem waits until the status at m has a problem about the subject, with kind in its name.
+// It returns that name.
+func (w *truth) awaitProblem(m *machine, kind, subject string) (name string) {
+	check.Within(w.t, settleTime, func() string {
+		status, err := m.status()
+		for _, p := range status.Problems {
+			if strings.Contains(p.Name, kind) && p.names(subject) {
+				name = p.Name
+				return ""
+			}
+		}
+		return fmt.Sprintf("the status at %s has no problem %q about %s, but %q (%v)", m.Name, kind, subject, status.Problems, err)
+	})
+	return name
+}
+
+func (w *truth) askStatus(m *machine) string {
+	status, err := m.status()
+	if err != nil {
+		return err.Error()
 	}
 	problems := slices.DeleteFunc(status.Problems, func(p problem) bool { return e2e.IsAboutMachine(p.Name) || slices.Contains(w.excused, p.Name) })
 	switch {
@@ -160,6 +196,12 @@ func (w *truth) askStatus(m *machine) string {
 		return fmt.Sprintf("status still has the problems %q", problems)
 	}
 	for _, other := range w.machines {
+		if other.isHung {
+			if !slices.ContainsFunc(problems, func(p problem) bool { return p.names(other.Name) }) {
+				return fmt.Sprintf("the disk of %s hangs, but status has the problems %q", other.Name, problems)
+			}
+			continue
+		}
 		isAbsent := !other.isForgotten && !other.isPresent()
 		for name, isTrue := range map[string]bool{"node-down": isAbsent, "drained": other.isDrained && other.isPresent()} {
 			isReported := slices.ContainsFunc(problems, func(p problem) bool { return p.Name == name && p.Node == other.Name })
@@ -294,13 +336,17 @@ func (w *truth) judgeLine(asked *machine, line *logLine, alerts []client.Alert, 
 	case len(alerts) > 1:
 		return w.lie(fmt.Sprint("it has raised ", len(alerts), " alerts"))
 	case len(alerts) == 1:
-		line.isFound = true
+		if !line.isFound {
+			line.isFound, line.foundIn = true, len(w.story)
+		}
 		var version int
 		if _, err := fmt.Sscanf(alerts[0].Description, "Sale %d.", &version); err == nil && version < line.rule {
 			return w.lie(fmt.Sprintf("it has met version %d of the rule, not %d", version, line.rule))
 		}
 		return ""
 	case line.stay.isKilled && !line.isFound:
+		return ""
+	case (line.isMisdated || w.wrongClock != nil) && strings.Contains(answer.remarks, "clock"):
 		return ""
 	case line.isFound && answer.isComplete && !w.isHealed:
 		return w.lie("a search no longer finds it, and calls itself complete: " + answer.remarks)

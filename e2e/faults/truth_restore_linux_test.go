@@ -15,21 +15,24 @@ import (
 	"testudo/internal/testkit/e2e"
 )
 
-// visitRule raises the alerts of agents that exist only for one step.
-const visitRule = `<group name="shop,"><rule id="100549" level="3"><match>^visited</match><description>Visit.</description></rule></group>`
+// visitRule raises the alerts of the probe that is silenced, of the shipper, and of agents that exist only for one step.
+const visitRule = `<group name="shop,">
+<rule id="100547" level="3"><match>^scanned</match><description>Scan.</description></rule>
+<rule id="100548" level="3"><match>^shipped</match><description>Shipment.</description></rule>
+<rule id="100549" level="3"><match>^visited</match><description>Visit.</description></rule>
+</group>`
 
 // truthVisitor is an agent that has raised one alert.
 type truthVisitor struct {
-	name     string
+	id, name string
 	isInShop bool
 	at       *machine
 }
 
 func (w *truth) restoreSteps(m *machine) []truthStep {
-	isCalm := !slices.ContainsFunc(w.machines, func(o *machine) bool { return !o.isPresent() || o.isDrained })
 	return []truthStep{
-		{"restore-over", isCalm, func() { w.restoreOver(m) }},
-		{"reuse-id", isCalm && !w.isElected && m != w.machines[0], func() { w.reuseID(m) }},
+		{"restore-over", w.isCalm(), func() { w.restoreOver(m) }},
+		{"reuse-id", w.isCalm() && !w.isElected && m != w.machines[0], func() { w.reuseID(m) }},
 	}
 }
 
@@ -76,23 +79,23 @@ func (w *truth) reuseID(m *machine) {
 		w.t.Errorf("the id %s is given after %s", next, lost)
 	}
 	w.addVisitor(m, "heir", true, "--id", lost, "--group", shopGroup)
-	master.backup = nil // the model doesn't take visitors back
+	w.outdateMasterBackup()
 }
 
 // addVisitor adds an agent that raises one alert at m, and returns its id.
 func (w *truth) addVisitor(m *machine, kind string, isInShop bool, flags ...string) string {
 	name := fmt.Sprint(kind, "-", len(w.story), "-host")
 	w.operate(append([]string{"agents", "add", name}, flags...)...)
-	w.awaitText(m, layout.Keys, name)
-	id := regexp.MustCompile(`(\d+) ` + name).FindStringSubmatch(e2e.ReadFile(m.Node, layout.Keys))[1]
+	id := regexp.MustCompile(`(\d+) ` + name).FindStringSubmatch(e2e.ReadFile(w.master().Node, layout.Keys))[1]
+	w.awaitText(m, layout.Keys, id+" "+name)
 	e2e.SendEvent(w.t, m.Node, fmt.Sprintf("1:[%s] (%s) any->door:visited", id, name))
 	check.Within(w.t, settleTime, func() string { // alerts.json may be rotated at any time
-		if output, _ := m.command("alerts", "list", "--json", name); !strings.Contains(output, "visited") {
+		if output, _ := m.command("alerts", "list", "--json", name, "agent:"+id); !strings.Contains(output, "visited") {
 			return "no alert of " + name + ":\n" + output
 		}
 		return ""
 	})
-	w.visitors = append(w.visitors, truthVisitor{name, isInShop, m})
+	w.visitors = append(w.visitors, truthVisitor{id, name, isInShop, m})
 	return id
 }
 
@@ -115,7 +118,7 @@ func (w *truth) askVisits(m *machine) string {
 		return w.judgeError(m, "a search", err)
 	}
 	for _, v := range w.visitors {
-		isShown := slices.ContainsFunc(answer.alerts, func(a client.Alert) bool { return a.AgentName == v.name })
+		isShown := slices.ContainsFunc(answer.alerts, func(a client.Alert) bool { return a.AgentID == v.id && a.AgentName == v.name })
 		isExcused := !w.reachesMaster(m) || strings.Contains(answer.remarks, v.at.Name)
 		if isShown && !v.isInShop {
 			return w.lie(shopUser + " sees the alert of " + v.name)

@@ -20,11 +20,11 @@ import (
 
 // retentionSteps lists the steps that change the retention of all nodes.
 func (w *truth) retentionSteps() []truthStep {
-	isWhole := !slices.ContainsFunc(w.machines, func(m *machine) bool { return !m.isPresent() })
+	isWhole := !slices.ContainsFunc(w.machines, func(m *machine) bool { return !m.isPresent() || m.isUnreachable })
 	return []truthStep{
 		// The alerts fit into this limit, but their files are cut and compressed all the time.
 		{"limit-size", isWhole, func() { w.setRetention("max_size", "1MiB") }},
-		{"roll-back-retention", isWhole && !w.hasRolledBack(), w.rollBackRetention},
+		{"roll-back-retention", isWhole && !w.hasRolledBack() && w.passed == 0, w.rollBackRetention},
 	}
 }
 

@@ -1,9 +1,13 @@
 package faults
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -30,8 +34,10 @@ func (w *truth) steps() []truthStep {
 	steps := []truthStep{{"change-rule", w.hasMaster(), w.changeRule}, {"refuse-alerts", w.hasMaster(), w.refuseAlerts}}
 	steps = append(steps, w.retentionSteps()...)
 	steps = append(steps, w.editSteps()...)
+	steps = append(steps, w.timeSteps()...)
+	steps = append(steps, truthStep{"scale-out", w.bucket != nil && w.isCalm(), w.scaleOut})
 	for i, m := range w.machines {
-		for _, s := range slices.Concat(w.machineSteps(m), w.restoreSteps(m), w.bucketSteps(m), w.hostSteps(w.hosts[i])) {
+		for _, s := range slices.Concat(w.machineSteps(m), w.restoreSteps(m), w.bucketSteps(m), w.clockSteps(m), w.churnSteps(m), w.hostSteps(w.hosts[i])) {
 			s.name += fmt.Sprint(" ", i+1)
 			steps = append(steps, s)
 		}
@@ -45,11 +51,12 @@ func (w *truth) machineSteps(m *machine) []truthStep {
 		isFixedMaster = !w.isElected && m == w.machines[0]
 		isSpare       = exists(func(o *machine) bool { return o != m && o.takesAgents() })
 		// Two members don't elect by themselves, so neither may fail.
-		isNeeded = m.Eligible && exists(func(o *machine) bool { return o.Eligible && (o.isForgotten || o.isDiskLost) })
+		isNeeded = m.Eligible && exists(func(o *machine) bool { return o.Eligible && (o.isForgotten || o.isDiskLost || o.isUnreachable) })
 		mayFail  = m.isPresent() && isSpare && !isNeeded
 		// The cluster has a master without this node.
-		mayLeave = isSpare && !m.isForgotten && !m.isCutOff && w.hasMaster() && !isFixedMaster && (!m.Eligible || len(w.presentVoters(m)) == 2)
-		isWhole  = !exists(func(o *machine) bool { return !o.isPresent() })
+		mayLeave = isSpare && !m.isForgotten && !m.isCutOff && !m.isUnreachable && w.hasMaster() && !isFixedMaster && (!m.Eligible || len(w.presentVoters(m)) == 2)
+		isWhole  = !exists(func(o *machine) bool { return !o.isPresent() || o.isUnreachable })
+		mayPart  = w.isProxied && mayFail && !exists(func(o *machine) bool { return o.isCutOff || o.isUnreachable })
 		mayDrain = w.reachesMaster(m) && exists(func(o *machine) bool { return o != m && o.takesAgents() && o.isPresent() })
 	)
 	return []truthStep{
@@ -57,7 +64,7 @@ func (w *truth) machineSteps(m *machine) []truthStep {
 		{"stop", mayFail, func() { w.stop(m) }},
 		{"start", m.isDown && !m.isDiskLost && !m.isForgotten, func() { w.start(m) }},
 		{"restart", w.reachesMaster(m) && (!m.Eligible || len(w.presentVoters(m)) == 2), func() { w.restart(m) }},
-		{"transfer", m.Eligible && w.reachesMaster(m), func() { w.transfer(m) }},
+		{"transfer", m.Eligible && !m.isUnreachable && w.reachesMaster(m), func() { w.transfer(m) }},
 		{"drain", mayDrain && !m.isDrained, func() { w.drain(m) }},
 		{"undrain", w.reachesMaster(m) && m.isDrained, func() { w.undrain(m) }},
 		{"forget", mayLeave, func() { w.forget(m) }},
@@ -65,8 +72,12 @@ func (w *truth) machineSteps(m *machine) []truthStep {
 		{"back-up", w.reachesMaster(m), func() { w.backUp(m) }},
 		{"lose-disk", !m.isDiskLost && (mayLeave || isFixedMaster && mayFail && m.backup != nil), func() { w.loseDisk(m) }},
 		{"restore", m.backup != nil && m.isDown && (isFixedMaster || mayLeave), func() { w.restore(m) }},
-		{"partition", w.isProxied && mayFail && !exists(func(o *machine) bool { return o.isCutOff }), func() { w.partition(m) }},
-		{"reconnect", m.isCutOff, func() { w.reconnect(m) }},
+		{"cut-power", m.disk != nil && mayFail && w.reachesMaster(m), func() { w.cutPower(m) }},
+		{"hang-disk", m.disk != nil && w.isCalm(), func() { w.hangDisk(m) }},
+		{"partition", mayPart, func() { w.partition(m, true) }},
+		{"block-outbound", mayPart && m.Eligible, func() { w.partition(m, false) }},
+		{"block-inbound", mayPart && m.Eligible && isWhole, func() { w.blockInbound(m) }},
+		{"reconnect", m.isCutOff || m.isUnreachable, func() { w.reconnect(m) }},
 		{"stale-names", w.isProxied && m.Eligible && isWhole && !w.machines[3].isDrained, func() { w.staleNames(m) }},
 		{"change-address", !w.isProxied && m.Eligible && mayFail && mayLeave, func() { w.changeAddress(m) }},
 	}
@@ -78,6 +89,7 @@ func (w *truth) hostSteps(h *truthHost) []truthStep {
 		{"move", lives && len(w.selectMachines((*machine).takesAgents)) > 1, func() { w.move(h) }},
 		{"install", lives, h.install},
 		{"flip-check", lives, h.flipCheck},
+		{"clone", lives && w.isCalm(), func() { w.clone(h) }},
 		{"silence", lives, func() { w.silence(h) }},
 		{"wake", !lives && w.hasMaster(), func() { w.wake(h) }},
 	}
@@ -85,9 +97,24 @@ func (w *truth) hostSteps(h *truthHost) []truthStep {
 
 // command runs a command in a node's home, and returns its output and exit code.
 func (m *machine) command(args ...string) (output string, code int) {
+	if m.zone != "" || m.clock != nil && m.clock.Offset() != 0 {
+		return m.commandInItsTime(args)
+	}
 	var out strings.Builder
 	code = cli.Main(slices.Concat([]string{"testudo"}, args, []string{"--home", m.Home}), cli.Streams{Out: &out, Err: &out})
 	return out.String(), code
+}
+
+// commandInItsTime runs a command as a process, which has the node's clock and zone.
+func (m *machine) commandInItsTime(args []string) (output string, code int) {
+	output, err := m.Run(context.Background(), "", args...)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return cmp.Or(output, err.Error()), exit.ExitCode()
+	}
+	if err != nil {
+		return err.Error(), -1
+	}
+	return output, 0
 }
 
 // operate repeats a command at the master until it succeeds, as an operator does if the master has just changed.
@@ -106,6 +133,7 @@ func (w *truth) kill(m *machine) {
 		for _, h := range w.hosts {
 			h.stay.isKilled = h.stay.isKilled || h.stay.at == m
 		}
+		w.allowRepeats(m)
 	})
 	check.Must(w.t, m.Kill())
 }
@@ -198,16 +226,20 @@ func (w *truth) join(m *machine) {
 	w.start(m)
 }
 
-// linesAt returns the lines that agents have sent to m. The caller holds truth.mu.
-func (w *truth) linesAt(m *machine) (lines []*logLine) {
+// linesAt returns the lines that agents and the shipper have sent to m. The caller holds truth.mu.
+func (w *truth) linesAt(m *machine) []*logLine {
+	lines := slices.Clone(w.shipper.lines)
 	for _, h := range w.hosts {
-		for _, line := range h.lines {
-			if line.stay != nil && line.stay.at == m {
-				lines = append(lines, line)
-			}
-		}
+		lines = append(lines, h.lines...)
 	}
-	return lines
+	return slices.DeleteFunc(lines, func(line *logLine) bool { return line.stay == nil || line.stay.at != m })
+}
+
+// allowRepeats lets m deliver its alerts so far again. The caller holds truth.mu.
+func (w *truth) allowRepeats(m *machine) {
+	for _, line := range w.linesAt(m) {
+		line.mayRepeat = true
+	}
 }
 
 func (w *truth) backUp(m *machine) {
@@ -222,7 +254,11 @@ func (w *truth) loseDisk(m *machine) {
 	if !m.isDown {
 		w.kill(m)
 	}
-	check.Must(w.t, os.RemoveAll(m.Home))
+	entries, err := os.ReadDir(m.Home) // the home may be a mount point
+	check.Must(w.t, err)
+	for _, entry := range entries {
+		check.Must(w.t, os.RemoveAll(filepath.Join(m.Home, entry.Name())))
+	}
 	m.isDiskLost, m.isDrained, w.hasLost = true, false, true
 	w.record(func() {
 		for _, line := range w.linesAt(m) {
@@ -238,6 +274,7 @@ func (w *truth) restore(m *machine) {
 		for _, line := range m.backup.lines {
 			line.isLost = false
 		}
+		w.allowRepeats(m)
 		if !w.isElected && m == w.machines[0] { // the whole cluster goes back
 			w.rule = m.backup.rule
 			for _, other := range w.machines {
@@ -248,19 +285,25 @@ func (w *truth) restore(m *machine) {
 	w.start(m)
 }
 
-// partition parts a node from the others. Agents and users still reach it.
-func (w *truth) partition(m *machine) {
+// partition ends a node's connections to the others, and may end theirs to it. Agents and users still reach it.
+func (w *truth) partition(m *machine, isBothWays bool) {
 	w.record(func() { m.isCutOff = true })
 	for _, other := range w.machines {
-		other.address.block(func(c net.Conn) bool { return other == m || comesFrom(c, m.PID()) })
+		other.address.block(func(c net.Conn) bool { return isBothWays && other == m || comesFrom(c, m.PID()) })
 	}
+}
+
+// blockInbound closes the cluster port of a node whose own connections work.
+func (w *truth) blockInbound(m *machine) {
+	m.isUnreachable = true
+	m.address.block(func(net.Conn) bool { return true })
 }
 
 func (w *truth) reconnect(m *machine) {
 	for _, other := range w.machines {
 		other.address.block(nil)
 	}
-	w.record(func() { m.isCutOff = false })
+	w.record(func() { m.isCutOff, m.isUnreachable = false, false })
 }
 
 // staleNames kills all master-eligible nodes. The two besides m return, and for a while the

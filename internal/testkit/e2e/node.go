@@ -69,7 +69,20 @@ func Save(home, path string, content []byte) error {
 	if err := os.WriteFile(aside, content, 0o660); err != nil {
 		return err
 	}
+	if err := syncFile(aside); err != nil {
+		return err
+	}
 	return os.Rename(aside, full)
+}
+
+// syncFile keeps a power cut from emptying a file.
+func syncFile(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	return file.Sync()
 }
 
 // EditConf replaces a text in a node's ossec.conf.
