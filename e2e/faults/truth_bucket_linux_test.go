@@ -51,7 +51,7 @@ type truthBucket struct {
 	storetest.Server
 	proxy             *http.Server
 	kill, start       func()
-	setClock          func(mocks3.Faults)
+	mock              *storetest.MockServer // nil for another server
 	floodSize         int
 	isDropping, isCut atomic.Bool
 }
@@ -68,7 +68,7 @@ func (w *truth) addBucket(n *localcluster.Node) {
 		w.bucket = &truthBucket{Server: s, kill: s.Kill, start: s.Start, floodSize: 1_000_000}
 	case strings.Contains(w.shape, "bucket"):
 		s := storetest.Mock(w.t)
-		w.bucket = &truthBucket{Server: s, kill: func() { s.Set(mocks3.Faults{Down: true}) }, start: func() { s.Set(mocks3.Faults{}) }, setClock: s.Set, floodSize: 3000}
+		w.bucket = &truthBucket{Server: s, kill: func() { s.Set(mocks3.Faults{Down: true}) }, start: func() { s.Set(mocks3.Faults{}) }, mock: s, floodSize: 3000}
 		w.t.Cleanup(func() {
 			if keys := s.Rewritten(); len(keys) > 0 {
 				w.t.Errorf("rewritten: %q", keys)

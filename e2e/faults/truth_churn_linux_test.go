@@ -65,19 +65,31 @@ func (w *truth) clone(h *truthHost) {
 
 // scaleOut lets an ephemeral worker join, raise an alert and stop.
 func (w *truth) scaleOut() {
-	n, release, err := w.fleet.NewWorker(fmt.Sprint("burst", len(w.story)))
-	check.Must(w.t, err)
-	defer func() { check.Must(w.t, release()) }()
-	m := &machine{Node: n}
-	w.addClock(m)
-	if m.clock != nil {
-		m.clock.Step(w.passed)
-	}
-	check.Must(w.t, m.Join(w.t.Context(), w.master().Node, "--ephemeral"))
-	w.giveKeys(m)
-	check.Must(w.t, m.Start())
-	defer func() { check.Must(w.t, m.Stop(e2e.Within(w.t, e2e.Patience))) }()
-	check.Must(w.t, m.WaitReady(e2e.Within(w.t, e2e.Patience)))
+	m, stop := w.startEphemeralWorker(fmt.Sprint("burst", len(w.story)))
+	defer stop()
 	w.addVisitor(m, "guest", true, "--group", shopGroup)
 	w.outdateMasterBackup()
+}
+
+// startEphemeralWorker returns a ready worker that isn't among the model's machines. stop also deletes its home.
+func (w *truth) startEphemeralWorker(name string) (m *machine, stop func()) {
+	n, release, err := w.fleet.NewWorker(name)
+	check.Must(w.t, err)
+	m = &machine{Node: n}
+	w.shareClock(m)
+	check.Within(w.t, settleTime, func() string { // the master may change
+		if err := m.Join(w.t.Context(), w.master().Node, "--ephemeral"); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	w.giveKeys(m)
+	check.Must(w.t, m.Start())
+	check.Must(w.t, m.WaitReady(e2e.Within(w.t, e2e.Patience)))
+	return m, func() { check.Must(w.t, m.Stop(e2e.Within(w.t, e2e.Patience)), release()) }
+}
+
+// addBurstGroup creates burstGroup, whose agents are removed after an hour of silence.
+func (w *truth) addBurstGroup() {
+	w.operate("groups", "add", burstGroup, "--ephemeral", "1h")
 }

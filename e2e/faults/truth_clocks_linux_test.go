@@ -18,7 +18,7 @@ const (
 	farAhead  = 400 * day
 	farBehind = -2 * day
 
-	keptDays      = "60"
+	keptDays      = 60
 	silenceReason = "our own scanner"
 )
 
@@ -30,6 +30,14 @@ func (w *truth) addClock(m *machine) {
 	}
 }
 
+// shareClock lets a short-lived node follow the clock of the first.
+func (w *truth) shareClock(m *machine) {
+	if w.hasClocks() {
+		m.clock = w.machines[0].clock
+		m.SetEnv(clockshift.Variable, m.clock.Path)
+	}
+}
+
 func (w *truth) hasClocks() bool { return strings.Contains(w.shape, "clocks") }
 
 // addExpiringState gives the cluster a retention and a silence, which outlast all days that may pass.
@@ -37,7 +45,7 @@ func (w *truth) addExpiringState() {
 	if !w.hasClocks() {
 		return
 	}
-	w.setRetention("alert_days", keptDays)
+	w.setRetention("alert_days", fmt.Sprint(keptDays))
 	master := w.master()
 	e2e.SendEvent(w.t, master.Node, "1:probe:scanned")
 	check.Within(w.t, settleTime, func() string {
@@ -45,17 +53,17 @@ func (w *truth) addExpiringState() {
 		if len(answer.alerts) == 0 {
 			return fmt.Sprint("no alert to silence: ", err)
 		}
-		w.operate("silences", "add", answer.alerts[0].Reference, "--reason", silenceReason, "--until", keptDays+"d")
+		w.operate("silences", "add", answer.alerts[0].Reference, "--reason", silenceReason, "--until", fmt.Sprint(keptDays, "d"))
 		return ""
 	})
 }
 
 // askKeptSilence checks that no wrong clock has ended the silence for good.
 func (w *truth) askKeptSilence(m *machine) string {
-	if !w.hasClocks() || !w.reachesMaster(m) || len(w.story) == 0 {
+	if !w.hasClocks() || !w.reachesMaster(m) || len(w.story) == 0 || w.passed >= keptDays*day {
 		return ""
 	}
-	if output, _ := m.command("silences"); !strings.Contains(output, silenceReason) {
+	if output, _ := w.master().command("silences"); !strings.Contains(output, silenceReason) {
 		return "the silence is gone: " + output
 	}
 	return ""
@@ -87,7 +95,7 @@ func (w *truth) advance(period time.Duration, move func(*clockshift.Clock, time.
 	w.passed += period
 	w.since = fmt.Sprint((w.passed + day).Hours(), "h")
 	if w.bucket != nil {
-		w.bucket.setClock(mocks3.Faults{ClockSkew: w.passed})
+		w.bucket.mock.Set(mocks3.Faults{ClockSkew: w.passed})
 	}
 	for _, m := range w.machines {
 		move(m.clock, period)
@@ -110,6 +118,8 @@ func (w *truth) passDays() {
 
 // outage ends all nodes for three days.
 func (w *truth) outage(end func(*machine)) {
+	w.isInStep.Store(false)
+	w.settle() // afterwards, waiting alerts would be older than notifications.max_age
 	w.record(func() {
 		for _, h := range w.hosts {
 			h.reaches = func(*machine) bool { return false } // their logs stand still

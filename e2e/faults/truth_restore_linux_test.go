@@ -17,6 +17,7 @@ import (
 
 // visitRule raises the alerts of the probe that is silenced, of the shipper, and of agents that exist only for one step.
 const visitRule = `<group name="shop,">
+<rule id="100546" level="3"><match>^worked</match><description>Work.</description></rule>
 <rule id="100547" level="3"><match>^scanned</match><description>Scan.</description></rule>
 <rule id="100548" level="3"><match>^shipped</match><description>Shipment.</description></rule>
 <rule id="100549" level="3"><match>^visited</match><description>Visit.</description></rule>

@@ -1,0 +1,148 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/lab/fakeagent"
+	"testudo/internal/lab/localcluster"
+	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/clockshift"
+	"testudo/internal/testkit/e2e"
+	"testudo/internal/testkit/long"
+)
+
+const (
+	// daysVariable sets the number of days of TestTruth_Year.
+	daysVariable = "TESTUDO_DAYS"
+
+	dailyWorkers, dailyAgents = 6, 200
+	burstGroup                = "burst"
+)
+
+// Each day, ephemeral workers join, serve the agents of an ephemeral group, and stop. Then a day passes
+// on all clocks. In the end the cluster is well and has each alert. The log says what has grown.
+func TestTruth_Year(t *testing.T) {
+	days := 3
+	if text := os.Getenv(daysVariable); text == "" {
+		long.Only(t, "starts six workers and 200 agents for each day")
+	} else {
+		var err error
+		days, err = strconv.Atoi(text)
+		check.Must(t, err)
+	}
+	w := newTruth(t, "elected direct bucket clocks")
+	w.addBurstGroup()
+	for number := 1; number <= days; number++ {
+		w.serveBurst(number)
+		w.pauses++
+		w.advance(day, (*clockshift.Clock).Pass)
+		if number%30 == 0 || number == days {
+			w.logGrowth(number)
+		}
+	}
+	w.playStep("year", w.passDays)
+	w.finish()
+	check.Within(t, settleTime, func() string {
+		output, code := w.master().command("alerts", "count", "rule:100546", "group:"+burstGroup, "--since", w.since)
+		if code != 0 || !strings.Contains(strings.ReplaceAll(output, ",", ""), fmt.Sprintf("\n%d alerts", days*dailyAgents)) {
+			return fmt.Sprintf("want %d alerts, but the count has exit code %d: %s", days*dailyAgents, code, output)
+		}
+		if keys := e2e.ReadFile(w.master().Node, layout.Keys); strings.Count(keys, "\n") > len(w.hosts)+dailyAgents {
+			return fmt.Sprint("client.keys has ", strings.Count(keys, "\n"), " lines")
+		}
+		return ""
+	})
+}
+
+// serveBurst is the work of one day: each of its agents raises one alert at one of its workers.
+func (w *truth) serveBurst(number int) {
+	var workers []*localcluster.Node
+	for i := range dailyWorkers {
+		m, stop := w.startEphemeralWorker(fmt.Sprintf("day%d-%d", number, i))
+		defer stop()
+		workers = append(workers, m.Node)
+	}
+	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{
+		Servers: []string{w.master().EnrolAddress()}, Count: dailyAgents, Clients: 20, Tries: 10, Pause: time.Second, Groups: []string{burstGroup},
+	})
+	check.Must(w.t, err)
+	enrolment.Run(w.t.Context())
+	check.Must(w.t, enrolment.CheckHomes(w.t.Context(), localcluster.Homes(workers), e2e.Patience))
+	var runs []func(context.Context)
+	for i, key := range enrolment.Keys() {
+		server := fakeagent.Server{Address: workers[i%len(workers)].AgentAddress()}
+		a, err := fakeagent.New(fakeagent.Config{Key: key, Servers: []fakeagent.Server{server}, RetryInterval: time.Second})
+		check.Must(w.t, err)
+		a.Offer([]byte("1:/var/log/job:worked"))
+		runs = append(runs, a.Run)
+	}
+	defer poll.Start(w.t.Context(), runs...)()
+	check.Within(w.t, settleTime, func() string {
+		raised := 0
+		for _, n := range workers {
+			raised += strings.Count(e2e.ReadFile(n, layout.AlertsJSON), `"full_log":"worked"`)
+		}
+		if raised != dailyAgents {
+			return fmt.Sprintf("the agents of day %d have raised %d alerts", number, raised)
+		}
+		return ""
+	})
+}
+
+// logGrowth logs the master's memory and files, and the requests of searches in the bucket.
+func (w *truth) logGrowth(number int) {
+	w.awaitRound()
+	master := w.master()
+	figures := []string{fmt.Sprintf("day %d at %s:", number, master.Name)}
+	for _, metric := range []string{"go_gc_heap_live_bytes", "process_resident_memory_bytes"} {
+		figures = append(figures, fmt.Sprintf("%s %.1f MiB,", metric, e2e.Metric(w.t.Context(), master.Node, metric)/(1<<20)))
+	}
+	for _, dir := range []string{layout.MastersDir, "queue", "etc", "var", "logs"} {
+		bytes, files := sizeOf(filepath.Join(master.Home, dir))
+		figures = append(figures, fmt.Sprintf("%s %d KiB in %d files,", dir, bytes>>10, files))
+	}
+	for _, period := range slices.Repeat([]string{"48h", "30d"}, 2) {
+		figures = append(figures, fmt.Sprintf("a search of %s %d requests,", period, w.requestsOfSearch(master, period)))
+	}
+	w.t.Log(strings.Join(figures, " "))
+}
+
+// requestsOfSearch returns how often the bucket is listed and read while m counts the alerts of a period.
+func (w *truth) requestsOfSearch(m *machine, period string) int64 {
+	before := w.bucket.mock.Counts()
+	check.Within(w.t, settleTime, func() string {
+		if _, err := m.admin.Do(w.t.Context(), http.MethodGet, "/alerts/counts?query=rule:100546&since="+period, "", nil); err != nil {
+			return err.Error()
+		}
+		return ""
+	})
+	after := w.bucket.mock.Counts()
+	return after.Lists + after.Reads - before.Lists - before.Reads
+}
+
+func sizeOf(dir string) (bytes int64, files int) {
+	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error { // the node deletes files meanwhile
+		if err != nil || !entry.Type().IsRegular() {
+			return nil //nolint:nilerr // likewise
+		}
+		if info, err := entry.Info(); err == nil {
+			bytes += info.Size()
+			files++
+		}
+		return nil
+	})
+	return bytes, files
+}
