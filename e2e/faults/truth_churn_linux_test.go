@@ -3,10 +3,14 @@ package faults
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/agentmodel"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/poll"
+	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 )
@@ -15,6 +19,7 @@ import (
 func (w *truth) churnSteps(m *machine) []truthStep {
 	return []truthStep{
 		{"scale-down", w.isCalm(), func() { w.scaleDown(m) }},
+		{"burst", w.isCalm(), func() { w.burst(m) }},
 		{"reinstall", w.isCalm(), func() { w.reinstall(m) }},
 	}
 }
@@ -31,6 +36,45 @@ func (w *truth) reinstall(m *machine) {
 	w.operate("agents", "remove", w.addVisitor(m, "again", false))
 	w.addVisitor(m, "again", true, "--group", shopGroup)
 	w.outdateMasterBackup()
+}
+
+// burst lets an agent of the ephemeral group connect to m, and vanish.
+func (w *truth) burst(m *machine) {
+	key := w.enrol(1, burstGroup)[0]
+	w.awaitText(m, layout.Keys, key.Name)
+	a, err := fakeagent.New(fakeagent.Config{Key: key, Servers: []fakeagent.Server{{Address: m.AgentAddress()}}, RetryInterval: time.Second / 2})
+	check.Must(w.t, err)
+	a.Offer([]byte("1:/var/log/job:worked"))
+	defer poll.Start(w.t.Context(), a.Run)()
+	check.Eventually(w.t, "the ephemeral agent has connected", func() bool { return a.Waiting() == 0 })
+	w.bursts = append(w.bursts, key.Name)
+	w.outdateMasterBackup()
+}
+
+// askBursts checks that no alert is about the silence of an ephemeral agent.
+func (w *truth) askBursts(m *machine) string {
+	for _, name := range w.bursts {
+		answer, err := w.search(m.admin, "(rule:504 or rule:506) "+name)
+		if err != nil {
+			return w.judgeError(m, "a search", err)
+		}
+		if len(answer.alerts) > 0 {
+			return w.lie("an ephemeral agent has raised " + answer.alerts[0].Description)
+		}
+	}
+	return ""
+}
+
+// enrol returns the keys of new agents in the groups.
+func (w *truth) enrol(count int, groups ...string) []agent.Key {
+	o := simulate.EnrolOptions{Servers: []string{w.master().EnrolAddress()}, Count: count, Clients: 20, Tries: 30, Pause: time.Second, Groups: groups}
+	enrolment, err := simulate.NewEnrolment(o)
+	check.Must(w.t, err)
+	enrolment.Run(w.t.Context())
+	if len(enrolment.Keys()) != count {
+		w.t.Fatalf("enrolment: %+v", enrolment.Report())
+	}
+	return enrolment.Keys()
 }
 
 // outdateMasterBackup drops the backup of a fixed master, because the model doesn't take visitors back.
@@ -52,8 +96,8 @@ func (w *truth) clone(h *truthHost) {
 	check.Must(w.t, err)
 	twin.Synchronise()
 	defer poll.Start(w.t.Context(), twin.Run)()
-	finding := w.awaitProblem(first.at, "", h.name)
-	w.excused = append(w.excused, finding) // it lasts longer than a sequence
+	w.awaitProblem(first.at, "agents-share-key", h.name)
+	w.excused = append(w.excused, "agents-share-key") // it lasts longer than a sequence
 	w.isInStep.Store(false)
 	w.settle()
 	w.record(func() {
@@ -87,9 +131,4 @@ func (w *truth) startEphemeralWorker(name string) (m *machine, stop func()) {
 	check.Must(w.t, m.Start())
 	check.Must(w.t, m.WaitReady(e2e.Within(w.t, e2e.Patience)))
 	return m, func() { check.Must(w.t, m.Stop(e2e.Within(w.t, e2e.Patience)), release()) }
-}
-
-// addBurstGroup creates burstGroup, whose agents are removed after an hour of silence.
-func (w *truth) addBurstGroup() {
-	w.operate("groups", "add", burstGroup, "--ephemeral", "1h")
 }

@@ -142,7 +142,7 @@ func (w *truth) outage(end func(*machine)) {
 
 // askOutages counts the alerts about outages, and checks that a search names the last outage.
 func (w *truth) askOutages(m *machine) string {
-	answer, err := w.search(m.admin, outageAlerts)
+	answer, err := w.search(m.admin, "level:>=7 cluster-outage")
 	if err != nil {
 		return w.judgeError(m, "a search", err)
 	}
@@ -157,13 +157,11 @@ func (w *truth) askOutages(m *machine) string {
 		return ""
 	}
 	answer, err = w.search(m.clerk, "rule:100530")
-	if err != nil || !strings.Contains(answer.remarks, outageRemark) {
+	if err != nil || !strings.Contains(answer.remarks, "analysed") {
 		return fmt.Sprintf("the search of %s doesn't name the outage: %s (%v)", shopUser, answer.remarks, err)
 	}
 	return ""
 }
-
-const outageAlerts, outageRemark = "level:>=7 outage", "outage"
 
 // mislead sets a node's clock wrong while during runs, and then corrects it.
 func (w *truth) mislead(m *machine, by time.Duration, during func()) {
@@ -184,7 +182,7 @@ func (w *truth) mislead(m *machine, by time.Duration, during func()) {
 func (w *truth) misleadRunning(m *machine, by time.Duration) {
 	other := w.machines[(slices.Index(w.machines, m)+1)%len(w.machines)]
 	w.mislead(m, by, func() {
-		w.awaitProblem(other, "clock", m.Name)
+		w.awaitProblem(other, "clock-differs", m.Name)
 		w.isInStep.Store(false)
 		if wrong := w.askAll(other); w.hasLied {
 			w.t.Fatalf("with the wrong clock, asked at %s:\n%s", other.Name, strings.Join(wrong, "\n"))

@@ -138,6 +138,9 @@ func (w *truth) heal() {
 func (w *truth) finish() {
 	w.heal()
 	w.isHealed = true
+	if hasStep(w.story, clockFaults...) {
+		w.since = "all" // a shorter period lacks the alerts of a wrong clock, and says so
+	}
 	w.confirmRetention()
 	w.acceptGaps()
 	w.settle()

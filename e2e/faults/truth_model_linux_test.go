@@ -32,6 +32,8 @@ const (
 	truthIntervals = `{"intervals": {"worker": {"sync_integrity": 1, "sync_agent_info": 1, "connection_retry": 1}, "master": {"recalculate_integrity": 1}}}`
 	// shopUser may read only the agents of shopGroup.
 	shopUser, shopGroup = "clerk", "shop"
+	// burstGroup is ephemeral.
+	burstGroup = "burst"
 )
 
 // truth is a cluster with its agents, and the model of what has happened to them.
@@ -45,6 +47,7 @@ type truth struct {
 	machines  []*machine
 	hosts     []*truthHost
 	visitors  []truthVisitor
+	bursts    []string // the names of the ephemeral agents
 	since     string   // the start of every search
 	excused   []string // conditions that may outlast all faults
 	story     []string // the steps so far
@@ -125,6 +128,7 @@ func (w *truth) startMachines() {
 		w.trust(m)
 	}
 	w.addShop()
+	w.operate("groups", "add", burstGroup, "--ephemeral", "1h")
 	w.addShipper()
 	w.importFeed()
 	w.addExpiringState()

@@ -30,6 +30,7 @@ var truthQuestions = []func(*truth, *machine) string{
 	(*truth).askQuotes,
 	(*truth).askVisits,
 	(*truth).askSilences,
+	(*truth).askBursts,
 	(*truth).askFleet,
 	(*truth).askPackages,
 	(*truth).askFindingAlerts,
@@ -165,26 +166,24 @@ func (m *machine) status() (status statusAnswer, _ error) {
 	return status, nil
 }
 
-// awaitProblem waits until the status at m has a problem about the subject, with kind in its name.
-// It returns that name.
-func (w *truth) awaitProblem(m *machine, kind, subject string) (name string) {
+// awaitProblem waits until the status at m has a condition about the subject.
+func (w *truth) awaitProblem(m *machine, condition, subject string) {
 	check.Within(w.t, settleTime, func() string {
 		status, err := m.status()
-		for _, p := range status.Problems {
-			if strings.Contains(p.Name, kind) && p.names(subject) {
-				name = p.Name
-				return ""
-			}
+		if slices.ContainsFunc(status.Problems, func(p problem) bool { return p.Name == condition && p.names(subject) }) {
+			return ""
 		}
-		return fmt.Sprintf("the status at %s has no problem %q about %s, but %q (%v)", m.Name, kind, subject, status.Problems, err)
+		return fmt.Sprintf("the status at %s lacks %s about %s: %q (%v)", m.Name, condition, subject, status.Problems, err)
 	})
-	return name
 }
 
 func (w *truth) askStatus(m *machine) string {
 	status, err := m.status()
 	if err != nil {
 		return err.Error()
+	}
+	if wrong := falseAlarm(status.Problems, w.story); wrong != "" {
+		return w.lie(wrong)
 	}
 	problems := slices.DeleteFunc(status.Problems, func(p problem) bool { return e2e.IsAboutMachine(p.Name) || slices.Contains(w.excused, p.Name) })
 	switch {
@@ -197,7 +196,7 @@ func (w *truth) askStatus(m *machine) string {
 	}
 	for _, other := range w.machines {
 		if other.isHung {
-			if !slices.ContainsFunc(problems, func(p problem) bool { return p.names(other.Name) }) {
+			if !slices.ContainsFunc(problems, func(p problem) bool { return p.Name == "disk-hung" && p.Node == other.Name }) {
 				return fmt.Sprintf("the disk of %s hangs, but status has the problems %q", other.Name, problems)
 			}
 			continue

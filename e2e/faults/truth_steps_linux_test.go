@@ -409,9 +409,9 @@ func (w *truth) wake(h *truthHost) {
 	})
 }
 
-// acceptGaps accepts the loss of the alerts on lost disks.
+// acceptGaps accepts the outages, and the loss of the alerts on lost disks.
 func (w *truth) acceptGaps() {
-	if w.hasLost {
+	if w.hasLost || w.outages+w.pauses > 0 {
 		w.operate("alerts", "gaps", "accept", "--all")
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
-	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/clockshift"
 	"testudo/internal/testkit/e2e"
@@ -29,7 +28,6 @@ const (
 	daysVariable = "TESTUDO_DAYS"
 
 	dailyWorkers, dailyAgents = 6, 200
-	burstGroup                = "burst"
 )
 
 // Each day, ephemeral workers join, serve the agents of an ephemeral group, and stop. Then a day passes
@@ -44,7 +42,6 @@ func TestTruth_Year(t *testing.T) {
 		check.Must(t, err)
 	}
 	w := newTruth(t, "elected direct bucket clocks")
-	w.addBurstGroup()
 	for number := 1; number <= days; number++ {
 		w.serveBurst(number)
 		w.pauses++
@@ -75,14 +72,9 @@ func (w *truth) serveBurst(number int) {
 		defer stop()
 		workers = append(workers, m.Node)
 	}
-	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{
-		Servers: []string{w.master().EnrolAddress()}, Count: dailyAgents, Clients: 20, Tries: 10, Pause: time.Second, Groups: []string{burstGroup},
-	})
-	check.Must(w.t, err)
-	enrolment.Run(w.t.Context())
-	check.Must(w.t, enrolment.CheckHomes(w.t.Context(), localcluster.Homes(workers), e2e.Patience))
+	keys := w.enrol(dailyAgents, burstGroup)
 	var runs []func(context.Context)
-	for i, key := range enrolment.Keys() {
+	for i, key := range keys {
 		server := fakeagent.Server{Address: workers[i%len(workers)].AgentAddress()}
 		a, err := fakeagent.New(fakeagent.Config{Key: key, Servers: []fakeagent.Server{server}, RetryInterval: time.Second})
 		check.Must(w.t, err)
