@@ -75,7 +75,7 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 	if db.moves != nil {
 		port.Arrived = db.moves.arrived
 	}
-	port.Refusals, port.HolderElsewhere = watch.Table, watch.HolderElsewhere
+	port.Refusals, port.Cluster = watch.Table, watch
 	if s.listener, err = listener.New(port); err != nil {
 		return err
 	}

@@ -35,6 +35,9 @@ func newUptime(b *base, isUp, isStopWanted func() bool) *uptime {
 // isUp reports whether the embedded analysis works. A master that only serves the cluster counts as
 // up, so that its downtimes end and are compared with those of its workers.
 func (n *instance) isUp() bool {
+	if n.disks.IsHung() {
+		return false
+	}
 	return n.analyser().IsAnalysing() || n.needsNoRuleset() && n.roles.latest().master != nil
 }
 

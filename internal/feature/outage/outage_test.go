@@ -251,6 +251,26 @@ func TestCluster_CountsEveryNodesUptime(t *testing.T) {
 		time.Sleep(correctionTime + time.Minute)
 		a.expect("", "correction")
 	})
+	for name, correct := range map[string]func(*node){
+		"a step":    func(b *node) { b.setClock(0) },
+		"a restart": func(b *node) { b.stop(); b.setClock(0); b.start() },
+	} {
+		together(t, name+" corrects a later master's clock", func(a, b, c *node) {
+			b.stop()
+			b.setClock(year)
+			b.start()
+			time.Sleep(30 * time.Second)
+			correct(b)
+			time.Sleep(30 * time.Second)
+			killAll(a, b, c)
+			time.Sleep(day)
+			b.start().lead()
+			a.start().follow()
+			c.start().follow()
+			time.Sleep(time.Minute)
+			b.expect("2m0s-24h2m0s", "critical")
+		})
+	}
 	together(t, "a late worker corrects the period", func(a, b, c *node) {
 		killAll(a, c)
 		time.Sleep(10 * time.Minute)

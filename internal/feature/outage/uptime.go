@@ -222,6 +222,7 @@ func (u *Uptime) begin(now reading) {
 	}
 	h := &u.history
 	u.before = span{From: u.lastSign(now.wall), Until: now.wall, IsPlanned: h.IsStopped, IsUnsure: u.isUnsure}
+	u.correctDowntimes(now.wall, now.wall.Sub(h.Last))
 	u.addDowntime(u.before)
 	u.isBehind = u.before.length() < -tolerance
 	u.hasBooted = h.Boot != "" && h.Boot != u.boot
@@ -278,6 +279,7 @@ func (u *Uptime) noteStep(now reading, step time.Duration) {
 	}
 	u.history.Last = u.history.Last.Add(step)
 	u.history.Setback -= step
+	u.correctDowntimes(now.wall, step)
 	wakeup.Notify(u.changed)
 
 	isFirstSync := u.isBehind || u.hasBooted && now.elapsed-u.began.elapsed < syncTime
@@ -298,6 +300,20 @@ func (u *Uptime) addDowntime(s span) {
 	h := &u.history
 	h.Downtimes = append(h.Downtimes, s)
 	h.Downtimes = h.Downtimes[max(len(h.Downtimes)-maxSpans, 0):]
+}
+
+// correctDowntimes applies a step back to the downtimes that now end in the future. Otherwise a standby
+// that has once started with a clock that was ahead would later, as the master, hide a real outage
+// behind a false one. The caller holds u.mu.
+func (u *Uptime) correctDowntimes(now time.Time, step time.Duration) {
+	unseen := u.history.Downtimes
+	u.history.Downtimes = nil
+	for _, s := range unseen {
+		if s.Until.Sub(now) > tolerance {
+			s.Until = s.Until.Add(step)
+		}
+		u.addDowntime(s)
+	}
 }
 
 // downtimes returns the node's downtimes that no master has seen.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/refusals"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
@@ -35,7 +36,7 @@ type Master struct {
 	cursors  map[string]cursor // by node
 	relisted time.Time
 	orders   []nodeOrder // for the next round
-	holders  map[agent.ID]refusals.Place
+	holders  map[agent.ID]listener.Holder
 }
 
 // cursor says up to which link the master knows a node's arrivals.
@@ -47,7 +48,7 @@ type cursor struct {
 // Offer implements member.Exchange.
 func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(feature)
-	answer := func(ctx context.Context, id agent.ID) (refusals.Place, error) {
+	answer := func(ctx context.Context, id agent.ID) (listener.Holder, error) {
 		return m.holder(ctx, id, s.Name()), nil
 	}
 	fanout.HandleSlow(mux, holderCommand.Name, fanout.MaxRequest, operator.Handle(holderCommand, answer))
@@ -56,7 +57,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // holder returns where an agent is connected, apart from the asking node. A node that doesn't answer
 // holds no agent.
-func (m *Master) holder(ctx context.Context, id agent.ID, asker string) refusals.Place {
+func (m *Master) holder(ctx context.Context, id agent.ID, asker string) listener.Holder {
 	isOther := func(node string) bool { return node != asker }
 	states, _ := m.ask(ctx, isOther, func(string) request { return request{Links: []agent.ID{id}} })
 	return holdersIn(states)[id]
@@ -77,7 +78,7 @@ func (m *Master) ask(ctx context.Context, only func(node string) bool, requestFo
 
 // Run holds the rounds until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
-	m.Node.find.Store(new(findHolder(func(ctx context.Context, id agent.ID) refusals.Place { return m.holder(ctx, id, m.Cluster.Self) })))
+	m.Node.find.Store(new(findHolder(func(ctx context.Context, id agent.ID) listener.Holder { return m.holder(ctx, id, m.Cluster.Self) })))
 	defer m.Node.find.Store(nil)
 	board := m.Health.Scope()
 	defer board.ClearOwn()
@@ -165,7 +166,7 @@ func (m *Master) sharedKeys() (list []sharedKey) {
 	}
 	for id, addresses := range rivals {
 		if len(list) < maxAgents {
-			list = append(list, sharedKey{Agent: id, Rivals: addresses, Holder: m.holders[id]})
+			list = append(list, sharedKey{Agent: id, Rivals: addresses, Holder: m.holders[id].Place})
 		}
 	}
 	return list

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
@@ -18,6 +20,8 @@ const (
 	sharedLifetime = 5 * roundInterval
 	// maxQuestions is how many connections ask the master for the holder of their key at a time.
 	maxQuestions = 4
+	// checksPerSecond limits how many ordinary connections ask, so that a storm of them waits for nobody.
+	checksPerSecond = 10
 	// maxProbes limits the agents that wait to be asked for a sign of life, and probeTime the wait for each.
 	maxProbes = 64
 	probeTime = time.Second
@@ -31,7 +35,7 @@ type Port interface {
 }
 
 // findHolder returns where an agent is connected at another node, or the zero value.
-type findHolder func(context.Context, agent.ID) refusals.Place
+type findHolder func(context.Context, agent.ID) listener.Holder
 
 // Node is a node's end of the watch. It outlives the node's roles.
 type Node struct {
@@ -44,6 +48,7 @@ type Node struct {
 	shared    atomic.Pointer[map[agent.ID]guardedKey] // nil before the first round
 	find      atomic.Pointer[findHolder]              // of the current role
 	questions chan struct{}
+	checks    *rate.Limiter
 	probes    chan agent.ID
 }
 
@@ -57,7 +62,13 @@ func (k guardedKey) isCurrent() bool { return time.Since(k.received) <= sharedLi
 
 // NewNode returns the end of the named node.
 func NewNode(name string, table *refusals.Table) *Node {
-	return &Node{Name: name, Table: table, questions: make(chan struct{}, maxQuestions), probes: make(chan agent.ID, maxProbes)}
+	return &Node{
+		Name:      name,
+		Table:     table,
+		questions: make(chan struct{}, maxQuestions),
+		checks:    rate.NewLimiter(checksPerSecond, checksPerSecond),
+		probes:    make(chan agent.ID, maxProbes),
+	}
 }
 
 // Run asks agents for signs of life until ctx ends. That shortens the time for which a clone is
@@ -75,8 +86,16 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 }
 
-// HolderElsewhere implements listener.Config.HolderElsewhere. In doubt, it lets the agent in.
-func (n *Node) HolderElsewhere(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (holder refusals.Place, exists bool) {
+// Holder implements listener.Cluster.
+func (n *Node) Holder(ctx context.Context, id agent.ID) (holder listener.Holder, exists bool) {
+	if n.checks.Allow() {
+		holder = n.askForHolder(ctx, id)
+	}
+	return holder, holder.Node != ""
+}
+
+// HolderOfSharedKey implements listener.Cluster.
+func (n *Node) HolderOfSharedKey(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (holder refusals.Place, exists bool) {
 	shared := n.shared.Load()
 	if shared == nil {
 		return holder, false
@@ -88,14 +107,14 @@ func (n *Node) HolderElsewhere(ctx context.Context, id agent.ID, from netip.Addr
 
 	holder = key.Holder
 	if mayWait {
-		holder = n.askForHolder(ctx, id)
+		holder = n.askForHolder(ctx, id).Place
 	}
 	from = from.WithZone("")
 	isHolderItself := from == holder.Address && !slices.Contains(key.Rivals, from) // its old connection is half-open
 	return holder, holder.Node != "" && holder.Node != n.Name && !isHolderItself
 }
 
-func (n *Node) askForHolder(ctx context.Context, id agent.ID) (holder refusals.Place) {
+func (n *Node) askForHolder(ctx context.Context, id agent.ID) (holder listener.Holder) {
 	ctx, cancel := context.WithTimeout(ctx, 2*nodeTimeout)
 	defer cancel()
 	select {

@@ -1,8 +1,8 @@
 // Package refusalwatch raises the findings about refused machines for the whole cluster, and keeps two
 // machines with one key from staying at two nodes (docs/internals/refusals.md).
 //
-// The master asks all nodes in rounds. An agent's connection waits for the cluster only while a second
-// machine is known to use its key.
+// The master asks all nodes in rounds. A new connection also asks for the holder of its key, unless
+// many agents connect at once.
 package refusalwatch
 
 import (
@@ -22,7 +22,7 @@ var (
 	nodeCommand = operator.Command[request, state]{Name: "t_refused"}
 	// holderCommand asks the master where an agent is connected, apart from the asking worker. The
 	// answer is zero if there is no such connection.
-	holderCommand = operator.Command[agent.ID, refusals.Place]{Name: "t_holder"}
+	holderCommand = operator.Command[agent.ID, listener.Holder]{Name: "t_holder"}
 )
 
 const (
@@ -89,12 +89,13 @@ func connectionsIn(states map[string]state) map[agent.ID][]refusals.Connection {
 }
 
 // holdersIn returns, for each agent in the nodes' states, the oldest link that keeps other machines out.
-func holdersIn(states map[string]state) map[agent.ID]refusals.Place {
-	holders, ages := map[agent.ID]refusals.Place{}, map[agent.ID]time.Duration{}
+func holdersIn(states map[string]state) map[agent.ID]listener.Holder {
+	holders, ages := map[agent.ID]listener.Holder{}, map[agent.ID]time.Duration{}
 	for node, s := range states {
 		for _, k := range s.Links {
 			if k.IsLive && !k.IsUDP && k.Age >= ages[k.Agent] {
-				holders[k.Agent], ages[k.Agent] = placeOf(node, k), k.Age
+				holders[k.Agent] = listener.Holder{Place: placeOf(node, k), Last: k.Last}
+				ages[k.Agent] = k.Age
 			}
 		}
 	}

@@ -98,7 +98,7 @@ func (n *testNode) ask(context.Context, string, []byte) ([]byte, error) {
 }
 
 func (n *testNode) refuses(ctx context.Context, from netip.Addr) bool {
-	_, exists := n.HolderElsewhere(ctx, 1, from, true)
+	_, exists := n.HolderOfSharedKey(ctx, 1, from, true)
 	return exists
 }
 
@@ -188,7 +188,7 @@ func TestClone_IsSentAwayAndKeptOutUntilTheHolderLeaves(t *testing.T) {
 			t.Errorf("findings: %s", got)
 		}
 		ctx := c.t.Context()
-		if _, overUDP := c.b.HolderElsewhere(ctx, 1, clone, false); !overUDP || !c.b.refuses(ctx, clone) || !c.m.refuses(ctx, clone) {
+		if _, overUDP := c.b.HolderOfSharedKey(ctx, 1, clone, false); !overUDP || !c.b.refuses(ctx, clone) || !c.m.refuses(ctx, clone) {
 			t.Error("the clone gets in")
 		}
 		if c.b.refuses(ctx, original) {
@@ -203,6 +203,23 @@ func TestClone_IsSentAwayAndKeptOutUntilTheHolderLeaves(t *testing.T) {
 		c.wantEvictions("0 0 1")
 		if got := c.m.findings(); got != "" {
 			t.Errorf("findings: %s", got)
+		}
+	})
+}
+
+func TestHolder_IsAskedForFewConnectionsAtOnce(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		c.a.connect(original, 20)
+		c.pass(4, c.a)
+		link, _ := c.a.Link(1)
+		found := 0
+		for range 3 * checksPerSecond {
+			if holder, exists := c.b.Holder(c.t.Context(), 1); exists && holder.Node == "a" && holder.Last == link.Last {
+				found++
+			}
+		}
+		if _, isOwn := c.a.Holder(c.t.Context(), 1); found != checksPerSecond || isOwn {
+			t.Errorf("%d connections have found the holder; its own node has: %t", found, isOwn)
 		}
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/refusals"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/cluster/transport/session"
@@ -51,14 +52,14 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 }
 
 // holder asks the master where an agent is connected. Without an answer, no node holds the agent.
-func (w *Worker) holder(ctx context.Context, id agent.ID) refusals.Place {
+func (w *Worker) holder(ctx context.Context, id agent.ID) listener.Holder {
 	master := w.calls.Master()
 	if master == nil || !master.PeerHas(feature) {
-		return refusals.Place{}
+		return listener.Holder{}
 	}
 	holder, err := fanout.Call(ctx, master, holderCommand, id, fanout.MaxRequest)
 	if err != nil {
-		return refusals.Place{}
+		return listener.Holder{}
 	}
 	return holder
 }

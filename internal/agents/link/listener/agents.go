@@ -105,7 +105,8 @@ type agentState struct {
 	stayHeard    atomic.Int64          // in Unix milliseconds
 	visit        atomic.Pointer[visit] // nil until the first control message
 
-	linkMu        sync.Mutex // serialises changes of link
+	linkMu        sync.Mutex // serialises changes of link, and guards farRival
+	farRival      *rival     // nil unless a connection was refused because of a link at another node
 	controlMu     sync.Mutex // serialises calls of Handler.Control
 	counterMu     sync.Mutex // guards counter
 	counter       envelope.Counter

@@ -1,6 +1,7 @@
 package listener
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/netip"
@@ -21,6 +22,14 @@ const (
 	// maxRecent is the size of Listener.recent.
 	maxRecent = 1024
 )
+
+// Cluster finds an agent's connection at the other nodes. In doubt, it finds none.
+type Cluster interface {
+	// HolderOfSharedKey finds it if a second machine is known to use the key. It blocks only if mayWait is set.
+	HolderOfSharedKey(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (_ refusals.Place, exists bool)
+	// Holder finds it for any agent. It may block briefly.
+	Holder(ctx context.Context, id agent.ID) (_ Holder, exists bool)
+}
 
 // IsOtherMachine reports whether a message on an earlier connection comes from another machine than a
 // later connection with the same key. number is that of the message, laterFirst that of the later
@@ -62,19 +71,49 @@ func keyInUse(id string, holder refusals.Place) refusal {
 	return refusal{reason: InUse, agent: id, holder: holder, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", id)}
 }
 
+// Holder is an agent's live connection at another node.
+type Holder struct {
+	refusals.Place
+	Last uint64 `json:"last"` // see Link
+}
+
 // checkElsewhere refuses the first message of a connection, or of a new source of datagrams, if another
 // machine uses its key at another node. c is nil for UDP.
-func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort) error {
-	if l.c.HolderElsewhere == nil || c != nil && (c.agent.Load() != nil || c.isResuming) {
+func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, number uint64) error {
+	if l.c.Cluster == nil || c != nil && (c.agent.Load() != nil || c.isResuming) {
 		return nil
 	}
 	if k := a.link.Load(); k != nil && k.isFrom(c, from) {
 		return nil
 	}
-	if holder, exists := l.c.HolderElsewhere(l.life, a.number(), from.Addr(), c != nil); exists {
+	if holder, exists := l.c.Cluster.HolderOfSharedKey(l.life, a.number(), from.Addr(), c != nil); exists {
 		return keyInUse(a.id, holder)
 	}
-	return nil
+	if c == nil {
+		return nil
+	}
+	// An agent that has moved goes on counting, whereas a clone begins where it was copied. An attempt
+	// that the agent has abandoned has an old number too.
+	holder, exists := l.c.Cluster.Holder(l.life, a.number())
+	if !exists || number > holder.Last || c.isClosedByPeer() {
+		return nil
+	}
+	return a.inUseElsewhere(holder)
+}
+
+// inUseElsewhere is like inUse, for a link at another node. That link may be the sender's own, from
+// before a crash in which it lost its counter.
+func (a *agentState) inUseElsewhere(holder Holder) refusal {
+	a.linkMu.Lock()
+	defer a.linkMu.Unlock()
+	if a.farRival == nil || time.Since(a.farRival.last) > rivalMemory {
+		a.farRival = &rival{holderLast: holder.Last}
+	}
+	a.farRival.last = time.Now()
+	if holder.Last == a.farRival.holderLast {
+		return keyInUse(a.id, refusals.Place{})
+	}
+	return keyInUse(a.id, holder.Place)
 }
 
 // number returns the agent's id, or 0 if its line in client.keys has an invalid one.

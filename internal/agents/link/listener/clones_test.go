@@ -83,10 +83,10 @@ func TestRefusals_NameMachinesButNoGarbage(t *testing.T) {
 func TestRefusals_KeyIsInUseOnlyIfTheHolderSpeaks(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, withRefusals)
-	holder := n.dial("tcp", threeKeys)
-	holder.startUp()
+	first := n.dial("tcp", threeKeys)
+	first.startUp()
 	speak := func() {
-		holder.send("1:a:event")
+		first.send("1:a:event")
 		next(t, n.events)
 	}
 	n.expectRefusal(threeKeys, 10)
@@ -95,7 +95,7 @@ func TestRefusals_KeyIsInUseOnlyIfTheHolderSpeaks(t *testing.T) {
 	if got := n.refused(); got != "" {
 		t.Errorf("after a late message on a half-open connection: %s", got)
 	}
-	holder.count.Local = 10
+	first.count.Local = 10
 	speak()
 	n.expectRefusal(threeKeys, 12)
 	if got := n.refused(); got != "key-in-use 001 web-01 1" {
@@ -103,18 +103,53 @@ func TestRefusals_KeyIsInUseOnlyIfTheHolderSpeaks(t *testing.T) {
 	}
 }
 
-func TestEvict_AndHolderElsewhere(t *testing.T) {
+var holder = refusals.Place{Node: "other", Address: netip.MustParseAddr("192.0.2.1")}
+
+// fakeCluster may have every agent's connection at holder.
+type fakeCluster struct {
+	isShared  atomic.Bool
+	last      atomic.Uint64 // 0 if there is no connection
+	questions atomic.Int64
+}
+
+func (f *fakeCluster) configure(n *node, c *Config) {
+	withRefusals(n, c)
+	c.Cluster = f
+}
+
+func (f *fakeCluster) HolderOfSharedKey(context.Context, agent.ID, netip.Addr, bool) (refusals.Place, bool) {
+	return holder, f.isShared.Load()
+}
+
+func (f *fakeCluster) Holder(context.Context, agent.ID) (Holder, bool) {
+	f.questions.Add(1)
+	return Holder{holder, f.last.Load()}, f.last.Load() > 0
+}
+
+func TestClone_IsRefusedAtOnceButNoAgentThatMoves(t *testing.T) {
 	t.Parallel()
-	holder := refusals.Place{Node: "other", Address: netip.MustParseAddr("192.0.2.1")}
-	var isHeld atomic.Bool
-	var questions atomic.Int64
-	n := start(t, threeKeys, func(n *node, c *Config) {
-		withRefusals(n, c)
-		c.HolderElsewhere = func(context.Context, agent.ID, netip.Addr, bool) (refusals.Place, bool) {
-			questions.Add(1)
-			return holder, isHeld.Load()
-		}
-	})
+	var cluster fakeCluster
+	n := start(t, threeKeys, cluster.configure)
+	cluster.last.Store(20)
+	n.expectRefusal(threeKeys, 10)
+	n.expectRefusal(threeKeys, 11)
+	if got := n.refused(); got != "" {
+		t.Errorf("while the other connection may be half-open: %s", got)
+	}
+	cluster.last.Store(21)
+	n.expectRefusal(threeKeys, 12)
+	if got := n.refused(); got != "key-in-use 001 web-01 1" {
+		t.Errorf("after a new message of the holder: %s", got)
+	}
+	moved := n.dial("tcp", threeKeys)
+	moved.count.Local = 21
+	moved.startUp()
+}
+
+func TestEvict_AndSharedKey(t *testing.T) {
+	t.Parallel()
+	var cluster fakeCluster
+	n := start(t, threeKeys, cluster.configure)
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
 	c.send("1:a:event")
@@ -122,14 +157,14 @@ func TestEvict_AndHolderElsewhere(t *testing.T) {
 	ids, newest := n.l.LinkedSince(0)
 	later, _ := n.l.LinkedSince(newest)
 	k, _ := n.l.Link(1)
-	if !slices.Equal(ids, []agent.ID{1}) || later != nil || !k.IsLive || k.First != 1 || k.Last != c.count.Number() || questions.Load() != 1 {
-		t.Fatalf("arrivals %v and %v, link %+v, %d questions", ids, later, k, questions.Load())
+	if !slices.Equal(ids, []agent.ID{1}) || later != nil || !k.IsLive || k.First != 1 || k.Last != c.count.Number() || cluster.questions.Load() != 1 {
+		t.Fatalf("arrivals %v and %v, link %+v, %d questions", ids, later, k, cluster.questions.Load())
 	}
 
 	n.l.Evict(1, k.Number+1, holder)
 	c.send("1:a:still here")
 	next(t, n.events)
-	isHeld.Store(true)
+	cluster.isShared.Store(true)
 	n.l.Evict(1, k.Number, holder)
 	c.expectClosed()
 	n.expectRefusal(threeKeys, 10)
@@ -140,7 +175,7 @@ func TestEvict_AndHolderElsewhere(t *testing.T) {
 	if got := n.refused(); got != "key-in-use 001 web-01 2" {
 		t.Errorf("refused: %s", got)
 	}
-	isHeld.Store(false)
+	cluster.isShared.Store(false)
 	n.dial("tcp", threeKeys).startUp()
 }
 

@@ -18,7 +18,6 @@ import (
 
 	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/envelope"
-	"testudo/internal/installation/agent"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -109,11 +108,9 @@ type Config struct {
 	UnknownKey func(query string)
 	// Arrived, if set, is called when an agent connects, before its events are passed on. It gets the
 	// counter of the first message, and the agent's stay until then. It must not block.
-	Arrived func(id string, first envelope.Counter, before Stay)
-	// HolderElsewhere, if set, is called for the first message of each connection. It reports whether
-	// another machine uses the agent's key at another node. It may block only if mayWait is set.
-	HolderElsewhere func(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (holder refusals.Place, exists bool)
-	Refusals        *refusals.Table // may be nil
+	Arrived  func(id string, first envelope.Counter, before Stay)
+	Cluster  Cluster         // is asked at the first message of each connection; may be nil
+	Refusals *refusals.Table // may be nil
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil

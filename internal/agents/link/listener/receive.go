@@ -150,7 +150,7 @@ func (l *Listener) lookUp(s *sender, id []byte, from netip.Addr) error {
 // admit checks that the agent isn't already using another connection and, if
 // configured, that the message's counter is new. Errors are of type refusal.
 func (l *Listener) admit(s *sender, c *conn, from netip.AddrPort, now time.Time, m envelope.Message) error {
-	if err := l.checkElsewhere(s.agent, c, from); err != nil {
+	if err := l.checkElsewhere(s.agent, c, from, m.Counter.Number()); err != nil {
 		return err
 	}
 	if !l.claim(s.agent, c, from, now, m) {
