@@ -46,7 +46,12 @@ func (w *truth) burst(m *machine) {
 	check.Must(w.t, err)
 	a.Offer([]byte("1:/var/log/job:worked"))
 	defer poll.Start(w.t.Context(), a.Run)()
-	check.Eventually(w.t, "the ephemeral agent has connected", func() bool { return a.Waiting() == 0 })
+	check.Within(w.t, settleTime, func() string { // until m knows the agent's groups, it is watched
+		if answer, err := w.search(m.admin, "rule:100546 group:"+burstGroup+" agent:"+key.Text); len(answer.alerts) == 0 {
+			return fmt.Sprint("no alert of the ephemeral agent: ", err)
+		}
+		return ""
+	})
 	w.bursts = append(w.bursts, key.Name)
 	w.outdateMasterBackup()
 }

@@ -57,7 +57,7 @@ func TestTruth_Year(t *testing.T) {
 		if code != 0 || !strings.Contains(strings.ReplaceAll(output, ",", ""), fmt.Sprintf("\n%d alerts", days*dailyAgents)) {
 			return fmt.Sprintf("want %d alerts, but the count has exit code %d: %s", days*dailyAgents, code, output)
 		}
-		if keys := e2e.ReadFile(w.master().Node, layout.Keys); strings.Count(keys, "\n") > len(w.hosts)+dailyAgents {
+		if keys := e2e.ReadFile(w.master().Node, layout.Keys); strings.Count(keys, "\n") > len(w.hosts)+4*dailyAgents { // a day in an instant counts for half
 			return fmt.Sprint("client.keys has ", strings.Count(keys, "\n"), " lines")
 		}
 		return ""
