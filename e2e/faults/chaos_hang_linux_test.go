@@ -48,8 +48,8 @@ func awaitHealthAlert(t *testing.T, f *localcluster.Cluster, summary string) {
 }
 
 // The disk of an elected master hangs. The node hands over and sends its agents away, and the others
-// say why. Afterwards all is well, and each event has arrived once. Then the others can't connect to
-// the new master, which hands over too.
+// say why. Afterwards all is well, and each event has arrived once. Then the new master's address
+// leads to a standby, and that master hands over too.
 func TestHang_MasterGivesUpItsRoleAndItsAgents(t *testing.T) {
 	t.Parallel()
 	ports := map[string]*proxy{}
@@ -69,21 +69,25 @@ func TestHang_MasterGivesUpItsRoleAndItsAgents(t *testing.T) {
 	thaw := hangDisk(t, hung)
 	awaitPages(t, hung, false)
 	next := e2e.ElectedMaster(t, f, hung)
-	awaitAgents(t, f, func(counts []int) bool { return counts[slices.Index(f.Nodes(), hung)] == 0 })
 	for _, n := range others {
 		awaitStatus(t, n, hung.Name+": A write to "+hung.Home+" hasn't returned")
 	}
 	awaitHealthAlert(t, f, hung.Name+": The node's disk hangs")
+	awaitAgents(t, f, func(counts []int) bool { return counts[slices.Index(f.Nodes(), hung)] == 0 })
 	thaw()
 	awaitPages(t, hung, true)
 	finish()
 	awaitStatus(t, next, "Everything is well.")
 
 	cutOff := e2e.ElectedMaster(t, f)
-	ports[cutOff.Name].cut(true)
+	port := ports[cutOff.Name]
+	port.leadTo(f.Workers()[0].ElectionAddress())
+	port.cut(false)
 	last := e2e.ElectedMaster(t, f, cutOff)
-	awaitStatus(t, last, cutOff.Name+": The node can't be reached")
-	ports[cutOff.Name].cut(false)
+	awaitStatus(t, last, "(another node answers there)")
+	awaitStatus(t, last, "the other members don't reach it at "+port.listener.Addr().String())
+	port.leadTo(cutOff.ElectionAddress())
+	port.cut(false)
 	awaitStatus(t, last, "Everything is well.")
 }
 
