@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -115,13 +116,14 @@ func (w *truth) clone(h *truthHost) {
 // scaleOut lets an ephemeral worker join, raise an alert and stop.
 func (w *truth) scaleOut() {
 	m, stop := w.startEphemeralWorker(fmt.Sprint("burst", len(w.story)))
-	defer stop()
+	defer func() { check.Must(w.t, stop()) }()
+	check.Must(w.t, m.WaitReady(e2e.Within(w.t, e2e.Patience)))
 	w.addVisitor(m, "guest", true, "--group", shopGroup)
 	w.outdateMasterBackup()
 }
 
-// startEphemeralWorker returns a ready worker that isn't among the model's machines. stop also deletes its home.
-func (w *truth) startEphemeralWorker(name string) (m *machine, stop func()) {
+// startEphemeralWorker starts a worker that isn't among the model's machines. stop also deletes its home.
+func (w *truth) startEphemeralWorker(name string) (m *machine, stop func() error) {
 	n, release, err := w.fleet.NewWorker(name)
 	check.Must(w.t, err)
 	m = &machine{Node: n}
@@ -134,6 +136,5 @@ func (w *truth) startEphemeralWorker(name string) (m *machine, stop func()) {
 	})
 	w.giveKeys(m)
 	check.Must(w.t, m.Start())
-	check.Must(w.t, m.WaitReady(e2e.Within(w.t, e2e.Patience)))
-	return m, func() { check.Must(w.t, m.Stop(e2e.Within(w.t, e2e.Patience)), release()) }
+	return m, func() error { return errors.Join(m.Stop(e2e.Within(w.t, e2e.Patience)), release()) }
 }

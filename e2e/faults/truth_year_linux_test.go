@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
+	"testudo/api/client"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/localcluster"
@@ -53,9 +55,9 @@ func TestTruth_Year(t *testing.T) {
 	w.playStep("year", w.passDays)
 	w.finish()
 	check.Within(t, settleTime, func() string {
-		output, code := w.master().command("alerts", "count", "rule:100546", "group:"+burstGroup, "--since", w.since)
-		if code != 0 || !strings.Contains(strings.ReplaceAll(output, ",", ""), fmt.Sprintf("\n%d alerts", days*dailyAgents)) {
-			return fmt.Sprintf("want %d alerts, but the count has exit code %d: %s", days*dailyAgents, code, output)
+		answer, err := w.master().admin.CountAlerts(t.Context(), &client.CountAlertsParams{Query: "rule:100546 group:" + burstGroup, Since: w.since})
+		if err != nil || !answer.Data.Complete || answer.Data.Totals.All != days*dailyAgents {
+			return fmt.Sprintf("want %d alerts, but the count is %+v (%v)", days*dailyAgents, answer, err)
 		}
 		if keys := e2e.ReadFile(w.master().Node, layout.Keys); strings.Count(keys, "\n") > len(w.hosts)+4*dailyAgents { // a day in an instant counts for half
 			return fmt.Sprint("client.keys has ", strings.Count(keys, "\n"), " lines")
@@ -67,9 +69,11 @@ func TestTruth_Year(t *testing.T) {
 // serveBurst is the work of one day: each of its agents raises one alert at one of its workers.
 func (w *truth) serveBurst(number int) {
 	var workers []*localcluster.Node
+	var stopping errgroup.Group
+	defer func() { check.Must(w.t, stopping.Wait()) }()
 	for i := range dailyWorkers {
 		m, stop := w.startEphemeralWorker(fmt.Sprintf("day%d-%d", number, i))
-		defer stop()
+		defer stopping.Go(stop)
 		workers = append(workers, m.Node)
 	}
 	keys := w.enrol(dailyAgents, burstGroup)
@@ -116,7 +120,7 @@ func (w *truth) logGrowth(number int) {
 func (w *truth) requestsOfSearch(m *machine, period string) int64 {
 	before := w.bucket.mock.Counts()
 	check.Within(w.t, settleTime, func() string {
-		if _, err := m.admin.Do(w.t.Context(), http.MethodGet, "/alerts/counts?query=rule:100546&since="+period, "", nil); err != nil {
+		if _, err := m.admin.CountAlerts(w.t.Context(), &client.CountAlertsParams{Query: "rule:100546", Since: period}); err != nil {
 			return err.Error()
 		}
 		return ""
