@@ -163,6 +163,9 @@ func (n *counters) save(name string, c envelope.Counter) {
 		if err == nil {
 			err = f.Truncate(int64(len(text)))
 		}
+		if err == nil && name == senderCounter { // if a power failure took it back, agents would refuse our messages
+			err = f.Sync()
+		}
 		err = errors.Join(err, f.Close())
 	}
 	if err != nil {
