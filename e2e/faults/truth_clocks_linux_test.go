@@ -184,7 +184,8 @@ func (w *truth) misleadRunning(m *machine, by time.Duration) {
 	w.mislead(m, by, func() {
 		w.awaitProblem(other, "clock-differs", m.Name)
 		w.isInStep.Store(false)
-		if wrong := w.askAll(other); w.hasLied {
+		wrong := w.askAll(other)
+		if w.hasLied {
 			w.t.Fatalf("with the wrong clock, asked at %s:\n%s", other.Name, strings.Join(wrong, "\n"))
 		}
 	})

@@ -54,7 +54,7 @@ type commitFile struct {
 // write appends a commit. If shouldSync is set, it also syncs the file. After an error, the next
 // commit takes the same place.
 func (f *commitFile) write(home string, head []byte, outputs []Output, shouldSync bool) error {
-	parts := [][]byte{head}
+	parts := append(make([][]byte, 0, 1+2*len(outputs)), head)
 	size := len(head)
 	for _, o := range outputs {
 		path, _ := filepath.Rel(home, o.Path) // Recover skips the empty path of a file elsewhere

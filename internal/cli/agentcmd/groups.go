@@ -131,7 +131,7 @@ func (c *groupsAddCmd) Run(e *command.Env) error {
 	var about string
 	if c.Ephemeral.Expiry > 0 {
 		if err := admin.SetExpiry(e.Ctx, c.Name, c.Ephemeral.Expiry); err != nil {
-			return fmt.Errorf("the group is added, but isn't ephemeral; 'testudo groups set' tries again: %w", err)
+			return fmt.Errorf("the group is added, but isn't ephemeral; try again with the command \"groups set\": %w", err)
 		}
 		about = c.Ephemeral.describe(c.Name)
 	}

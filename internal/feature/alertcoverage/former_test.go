@@ -3,6 +3,7 @@ package alertcoverage
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,7 +52,7 @@ func (w *world) replaceWorkers(days int, name func(day, k int) string, isUploade
 			l := loss{File: file{Key: uint64(1 + 6*day + k)}, From: now - 1000, Until: now, Cause: alertsearch.Left}
 			r := &record{facts: facts{HasLeft: true}, Seen: now, Losses: []loss{l}}
 			if old := w.records[node]; old != nil {
-				r.Losses = append(old.clone().Losses, l)
+				r.Losses = slices.Concat(old.Losses, r.Losses)
 			}
 			w.records[node] = r
 			v := verdict{isProven: true}

@@ -97,7 +97,7 @@ func (a *Authority) Issue(name string, role Role, key ed25519.PublicKey, expires
 // IssueEphemeral is like Issue, for an ephemeral worker.
 func (a *Authority) IssueEphemeral(name string, key ed25519.PublicKey, expires time.Time) ([]byte, error) {
 	template := nodeTemplate(name, Worker, expires)
-	template.Subject.Organization = []string{ephemeralMark}
+	template.Subject.Organization = []string{ephemeralMark} //nolint:misspell // the field's name
 	return a.sign(template, key)
 }
 

@@ -66,7 +66,7 @@ func PeerOf(c *x509.Certificate) Peer {
 	if units := c.Subject.OrganizationalUnit; len(units) == 1 && Role(units[0]).Votes() {
 		p.Role = Role(units[0])
 	}
-	p.Ephemeral = p.Role == Worker && slices.Contains(c.Subject.Organization, ephemeralMark)
+	p.Ephemeral = p.Role == Worker && slices.Contains(c.Subject.Organization, ephemeralMark) //nolint:misspell // the field's name
 	return p
 }
 

@@ -124,7 +124,7 @@ func TestCertificate_Times(t *testing.T) {
 		text     string
 	}{
 		{now, Fine, "is valid until"}, {now.AddDate(10, 0, 1), Warning, "expired on"},
-		{now.AddDate(10, 0, -7), Warning, "expires on"}, {now.AddDate(-1, 0, 0), Warning, "is not valid before"},
+		{now.AddDate(10, 0, -7), Warning, "expires on"}, {now.AddDate(-3, 0, 0), Warning, "is not valid before"},
 	} {
 		x := exam{Report: Report{Home: b.dir}}
 		x.cfg, _ = config.Load(config.LoadOptions{Home: b.dir})

@@ -69,7 +69,7 @@ func Follow() error {
 
 // mapOffsets maps the file for the rest of the process's life.
 func mapOffsets(path string) (*offsets, error) {
-	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	file, err := os.OpenFile(path, os.O_RDWR, 0) //nolint:gosec // the test names it
 	if err != nil {
 		return nil, err
 	}
