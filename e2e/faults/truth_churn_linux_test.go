@@ -104,8 +104,7 @@ func (w *truth) clone(h *truthHost) {
 	defer poll.Start(w.t.Context(), twin.Run)()
 	w.awaitProblem(first.at, "agents-share-key", h.name)
 	w.excused = append(w.excused, "agents-share-key") // it lasts longer than a sequence
-	w.isInStep.Store(false)
-	w.settle()
+	w.quieten()
 	w.record(func() {
 		if first.isOver {
 			w.t.Errorf("the clone has taken the place of agent %s", h.id)

@@ -104,8 +104,7 @@ func (w *truth) advance(period time.Duration, move func(*clockshift.Clock, time.
 
 // passDays lets two days pass on the running nodes, which have heard nothing in that time.
 func (w *truth) passDays() {
-	w.isInStep.Store(false)
-	w.settle()
+	w.quieten()
 	w.record(func() {
 		for _, h := range w.hosts {
 			h.absences++
@@ -118,8 +117,7 @@ func (w *truth) passDays() {
 
 // outage ends all nodes for three days.
 func (w *truth) outage(end func(*machine)) {
-	w.isInStep.Store(false)
-	w.settle() // afterwards, waiting alerts would be older than notifications.max_age
+	w.quieten() // afterwards, waiting alerts would be older than notifications.max_age
 	w.record(func() {
 		for _, h := range w.hosts {
 			h.reaches = func(*machine) bool { return false } // their logs stand still
@@ -133,6 +131,7 @@ func (w *truth) outage(end func(*machine)) {
 	for i := range w.machines {
 		w.startAlone(w.machines[(i+len(w.story))%len(w.machines)])
 	}
+	check.Within(w.t, settleTime, func() string { return w.askReadiness(nil) })
 	w.record(func() {
 		for _, h := range w.hosts {
 			h.reaches = nil

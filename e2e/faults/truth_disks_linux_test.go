@@ -108,8 +108,7 @@ func (w *truth) hangDisk(m *machine) {
 	func() {
 		defer m.disk.Thaw() // a failed test can't stop the node otherwise
 		check.Within(w.t, settleTime, func() string { return w.askReadiness(m) })
-		w.isInStep.Store(false)
-		w.settle()
+		w.quieten()
 	}()
 	w.record(func() { m.isHung = false })
 }

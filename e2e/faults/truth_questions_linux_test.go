@@ -65,6 +65,12 @@ func (w *truth) settle() {
 	}
 }
 
+// quieten lets the hosts' logs stand still for the rest of the step, and settles.
+func (w *truth) quieten() {
+	w.isInStep.Store(false)
+	w.settle()
+}
+
 // askAll returns the wrong answers of one node.
 func (w *truth) askAll(m *machine) (wrong []string) {
 	for _, ask := range truthQuestions {

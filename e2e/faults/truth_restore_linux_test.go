@@ -39,7 +39,9 @@ func (w *truth) restoreSteps(m *machine) []truthStep {
 
 // restoreOver lets a node lose its alerts and raise new ones, and then restores it twice.
 func (w *truth) restoreOver(m *machine) {
+	w.quieten() // an alert that still waits for the collector would be lost with its file
 	w.stop(m)
+	w.isInStep.Store(true)
 	w.backUp(m)
 	check.Must(w.t, os.RemoveAll(filepath.Join(m.Home, layout.AlertsDir)))
 	w.start(m)
@@ -69,8 +71,7 @@ func (w *truth) reuseID(m *machine) {
 	w.loseDisk(master)
 	w.restore(master)
 	w.awaitText(master, layout.KeysMark, `"highest":`+strings.TrimLeft(lost, "0"))
-	w.isInStep.Store(false)
-	w.settle()
+	w.quieten()
 	_, err = session.ListAgents(w.t.Context(), nil) // logs in again if the token is refused
 	check.Must(w.t, err)
 	if token, _ := session.Token(w.t.Context()); token == revoked {

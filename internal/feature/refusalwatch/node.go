@@ -87,8 +87,8 @@ func (n *Node) Run(ctx context.Context) error {
 }
 
 // Holder implements listener.Cluster.
-func (n *Node) Holder(ctx context.Context, id agent.ID) (holder listener.Holder, exists bool) {
-	if n.checks.Allow() {
+func (n *Node) Holder(ctx context.Context, id agent.ID, isSuspect bool) (holder listener.Holder, exists bool) {
+	if isSuspect || n.checks.Allow() {
 		holder = n.askForHolder(ctx, id)
 	}
 	return holder, holder.Node != ""

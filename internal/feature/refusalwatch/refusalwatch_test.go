@@ -214,11 +214,14 @@ func TestHolder_IsAskedForFewConnectionsAtOnce(t *testing.T) {
 		link, _ := c.a.Link(1)
 		found := 0
 		for range 3 * checksPerSecond {
-			if holder, exists := c.b.Holder(c.t.Context(), 1); exists && holder.Node == "a" && holder.Last == link.Last {
+			if holder, exists := c.b.Holder(c.t.Context(), 1, false); exists && holder.Node == "a" && holder.Last == link.Last {
 				found++
 			}
 		}
-		if _, isOwn := c.a.Holder(c.t.Context(), 1); found != checksPerSecond || isOwn {
+		if _, exists := c.b.Holder(c.t.Context(), 1, true); !exists {
+			t.Error("a suspect doesn't find the holder")
+		}
+		if _, isOwn := c.a.Holder(c.t.Context(), 1, false); found != checksPerSecond || isOwn {
 			t.Errorf("%d connections have found the holder; its own node has: %t", found, isOwn)
 		}
 	})

@@ -27,8 +27,8 @@ const (
 type Cluster interface {
 	// HolderOfSharedKey finds it if a second machine is known to use the key. It blocks only if mayWait is set.
 	HolderOfSharedKey(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (_ refusals.Place, exists bool)
-	// Holder finds it for any agent. It may block briefly.
-	Holder(ctx context.Context, id agent.ID) (_ Holder, exists bool)
+	// Holder finds it for any agent, and may block briefly. Under load it looks only for suspects.
+	Holder(ctx context.Context, id agent.ID, isSuspect bool) (_ Holder, exists bool)
 }
 
 // IsOtherMachine reports whether a message on an earlier connection comes from another machine than a
@@ -47,6 +47,8 @@ type rival struct {
 	last       time.Time
 }
 
+func (r *rival) isRecent() bool { return r != nil && time.Since(r.last) <= rivalMemory }
+
 // inUse returns the refusal of a sender whose key has a link at this node. The refusal names a holder
 // only if that has spoken since an earlier refusal. Otherwise the link may be the sender's own, half-open one.
 func (l *Listener) inUse(s *sender, number uint64) refusal {
@@ -57,7 +59,7 @@ func (l *Listener) inUse(s *sender, number uint64) refusal {
 	if k == nil {
 		return keyInUse(a.id, refusals.Place{})
 	}
-	if k.rival == nil || now.Sub(k.rival.last) > rivalMemory {
+	if !k.rival.isRecent() {
 		k.rival = &rival{first: number, holderLast: last, began: now}
 	}
 	k.rival.last = now
@@ -94,11 +96,18 @@ func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, n
 	}
 	// An agent that has moved goes on counting, whereas a clone begins where it was copied. An attempt
 	// that the agent has abandoned has an old number too.
-	holder, exists := l.c.Cluster.Holder(l.life, a.number())
+	holder, exists := l.c.Cluster.Holder(l.life, a.number(), a.hasFarRival())
 	if !exists || number > holder.Last || c.isClosedByPeer() {
 		return nil
 	}
 	return a.inUseElsewhere(holder)
+}
+
+// hasFarRival reports whether a link at another node has lately kept a connection out.
+func (a *agentState) hasFarRival() bool {
+	a.linkMu.Lock()
+	defer a.linkMu.Unlock()
+	return a.farRival.isRecent()
 }
 
 // inUseElsewhere is like inUse, for a link at another node. That link may be the sender's own, from
@@ -106,7 +115,7 @@ func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, n
 func (a *agentState) inUseElsewhere(holder Holder) refusal {
 	a.linkMu.Lock()
 	defer a.linkMu.Unlock()
-	if a.farRival == nil || time.Since(a.farRival.last) > rivalMemory {
+	if !a.farRival.isRecent() {
 		a.farRival = &rival{holderLast: holder.Last}
 	}
 	a.farRival.last = time.Now()

@@ -107,9 +107,10 @@ var holder = refusals.Place{Node: "other", Address: netip.MustParseAddr("192.0.2
 
 // fakeCluster may have every agent's connection at holder.
 type fakeCluster struct {
-	isShared  atomic.Bool
-	last      atomic.Uint64 // 0 if there is no connection
-	questions atomic.Int64
+	isShared   atomic.Bool
+	last       atomic.Uint64 // 0 if there is no connection
+	questions  atomic.Int64
+	wasSuspect atomic.Bool
 }
 
 func (f *fakeCluster) configure(n *node, c *Config) {
@@ -121,7 +122,8 @@ func (f *fakeCluster) HolderOfSharedKey(context.Context, agent.ID, netip.Addr, b
 	return holder, f.isShared.Load()
 }
 
-func (f *fakeCluster) Holder(context.Context, agent.ID) (Holder, bool) {
+func (f *fakeCluster) Holder(_ context.Context, _ agent.ID, isSuspect bool) (Holder, bool) {
+	f.wasSuspect.Store(isSuspect)
 	f.questions.Add(1)
 	return Holder{holder, f.last.Load()}, f.last.Load() > 0
 }
@@ -132,7 +134,11 @@ func TestClone_IsRefusedAtOnceButNoAgentThatMoves(t *testing.T) {
 	n := start(t, threeKeys, cluster.configure)
 	cluster.last.Store(20)
 	n.expectRefusal(threeKeys, 10)
+	wasSuspect := cluster.wasSuspect.Load()
 	n.expectRefusal(threeKeys, 11)
+	if wasSuspect || !cluster.wasSuspect.Load() {
+		t.Error("an agent is a suspect only after a refusal")
+	}
 	if got := n.refused(); got != "" {
 		t.Errorf("while the other connection may be half-open: %s", got)
 	}
