@@ -2,6 +2,7 @@ package forward
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -71,6 +72,33 @@ func TestForwarder_SkipsNoAlertForAWrongClock(t *testing.T) {
 				}
 			}
 			time.Sleep(time.Hour)
+		}
+	})
+}
+
+// The files are deleted while the node is stopped, together with the record of their order.
+func TestForwarder_SendsAllOfANewFileWithAnEarlierName(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		logs, first := filepath.Join(s.home.Name(), "logs"), time.Date(2000, 1, 1, 12, 0, 0, 0, time.UTC)
+		write := func(at time.Time, text string) {
+			w, err := alertwriter.Open(alertwriter.Options{Dir: logs, Use: alertwriter.AlertsJSON, Zone: time.UTC}, at)
+			check.Must(s.t, err)
+			b := alertwriter.Batch{Text: []byte(record(JSON, 10, text))}
+			b.End(alertwriter.AlertsJSON, -1)
+			w.Append(&b)
+			check.Must(s.t, w.Close())
+		}
+		s.start(Destination{})
+		write(first.AddDate(0, 0, 1), "old")
+		time.Sleep(time.Minute)
+		s.stop()
+		check.Must(s.t, os.RemoveAll(filepath.Join(logs, "alerts")))
+		write(first, "new")
+		s.start(Destination{})
+		time.Sleep(time.Minute)
+		s.stop()
+		if want := []string{"old", "new"}; !slices.Equal(s.received, want) {
+			s.t.Errorf("got %q, want %q", s.received, want)
 		}
 	})
 }

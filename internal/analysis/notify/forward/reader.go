@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"io/fs"
 	"math"
 	"os"
 	"path/filepath"
@@ -231,6 +232,10 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	switch order := r.order.compare(r.at.File, current); {
 	case current == "":
 		return false, nil
+	case order > 0 && r.trail == nil && len(names) == 1: // all files were deleted, so the present one is new
+		r.lost(r.at.File, fs.ErrNotExist)
+		r.moveTo(position{File: current})
+		return true, nil
 	case order > 0 && r.trail == nil: // wazuh-analysisd's clock was set back, or the newest files were deleted
 		r.lost(r.at.File, errors.New("the analysis has returned to the older file "+current))
 		return false, r.seekEnd(ctx)
