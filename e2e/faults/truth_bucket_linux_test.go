@@ -120,10 +120,14 @@ func (b *truthBucket) startProxy(t *testing.T, endpoint string) string {
 		return nil
 	}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if b.isCut.Load() {
+		switch {
+		case b.isCut.Load():
 			panic(http.ErrAbortHandler)
+		case b.mock != nil && !b.isDropping.Load(): // that saves a connection for each request
+			b.mock.ServeHTTP(w, r)
+		default:
+			proxy.ServeHTTP(w, r)
 		}
-		proxy.ServeHTTP(w, r)
 	}))
 	t.Cleanup(server.Close)
 	b.proxy = server.Config

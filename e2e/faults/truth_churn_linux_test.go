@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/installation/agent"
@@ -57,15 +58,18 @@ func (w *truth) burst(m *machine) {
 	w.outdateMasterBackup()
 }
 
-// askBursts checks that no alert is about the silence of an ephemeral agent.
+// askBursts checks that no alert is about the silence of an ephemeral agent, and that it is removed in the end.
 func (w *truth) askBursts(m *machine) string {
 	for _, name := range w.bursts {
-		answer, err := w.search(m.admin, "(rule:504 or rule:506) "+name)
+		answer, err := w.search(m.admin, "(rule:504 or rule:505 or rule:506) "+name)
 		if err != nil {
 			return w.judgeError(m, "a search", err)
 		}
 		if len(answer.alerts) > 0 {
 			return w.lie("an ephemeral agent has raised " + answer.alerts[0].Description)
+		}
+		if w.isHealed && strings.Contains(e2e.ReadFile(m.Node, layout.Keys), name) {
+			return "the ephemeral agent " + name + " still has its key"
 		}
 	}
 	return ""

@@ -128,7 +128,7 @@ func (w *truth) startMachines() {
 		w.trust(m)
 	}
 	w.addShop()
-	w.operate("groups", "add", burstGroup, "--ephemeral", "1h")
+	w.operate("groups", "add", burstGroup, "--ephemeral", "15s")
 	w.addShipper()
 	w.importFeed()
 	w.addExpiringState()

@@ -44,6 +44,7 @@ func (w *truth) restoreOver(m *machine) {
 	w.isInStep.Store(true)
 	w.backUp(m)
 	check.Must(w.t, os.RemoveAll(filepath.Join(m.Home, layout.AlertsDir)))
+	w.excused = append(w.excused, "alerts-lost:integration splunk") // it can't know what the deleted file had
 	w.start(m)
 	check.Within(w.t, settleTime, func() string {
 		if _, err := m.Get(w.t.Context(), "/readyz"); err != nil {

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -46,6 +45,9 @@ func TestTruth_Year(t *testing.T) {
 	w := newTruth(t, "elected direct bucket clocks")
 	for number := 1; number <= days; number++ {
 		w.serveBurst(number)
+		if number%10 == 0 || number == days { // each day's jump causes an election, which restarts the agents' time
+			w.awaitRemovals()
+		}
 		w.pauses++
 		w.advance(day, (*clockshift.Clock).Pass)
 		if number%30 == 0 || number == days {
@@ -59,8 +61,15 @@ func TestTruth_Year(t *testing.T) {
 		if err != nil || !answer.Data.Complete || answer.Data.Totals.All != days*dailyAgents {
 			return fmt.Sprintf("want %d alerts, but the count is %+v (%v)", days*dailyAgents, answer, err)
 		}
-		if keys := e2e.ReadFile(w.master().Node, layout.Keys); strings.Count(keys, "\n") > len(w.hosts)+4*dailyAgents { // a day in an instant counts for half
-			return fmt.Sprint("client.keys has ", strings.Count(keys, "\n"), " lines")
+		return ""
+	})
+}
+
+// awaitRemovals waits until the master has removed all ephemeral agents.
+func (w *truth) awaitRemovals() {
+	check.Within(w.t, 4*settleTime, func() string {
+		if keys := strings.Count(e2e.ReadFile(w.master().Node, layout.Keys), "\n"); keys != len(w.hosts) {
+			return fmt.Sprint("client.keys has ", keys, " lines")
 		}
 		return ""
 	})
@@ -75,6 +84,9 @@ func (w *truth) serveBurst(number int) {
 		m, stop := w.startEphemeralWorker(fmt.Sprintf("day%d-%d", number, i))
 		defer stopping.Go(stop)
 		workers = append(workers, m.Node)
+	}
+	for _, n := range workers {
+		check.Must(w.t, n.WaitReady(e2e.Within(w.t, e2e.Patience)))
 	}
 	keys := w.enrol(dailyAgents, burstGroup)
 	var runs []func(context.Context)
@@ -100,7 +112,7 @@ func (w *truth) serveBurst(number int) {
 
 // logGrowth logs the master's memory and files, and the requests of searches in the bucket.
 func (w *truth) logGrowth(number int) {
-	w.awaitRound()
+	w.awaitIdleBucket()
 	master := w.master()
 	figures := []string{fmt.Sprintf("day %d at %s:", number, master.Name)}
 	for _, metric := range []string{"go_gc_heap_live_bytes", "process_resident_memory_bytes"} {
@@ -110,10 +122,25 @@ func (w *truth) logGrowth(number int) {
 		bytes, files := sizeOf(filepath.Join(master.Home, dir))
 		figures = append(figures, fmt.Sprintf("%s %d KiB in %d files,", dir, bytes>>10, files))
 	}
-	for _, period := range slices.Repeat([]string{"48h", "30d"}, 2) {
-		figures = append(figures, fmt.Sprintf("a search of %s %d requests,", period, w.requestsOfSearch(master, period)))
+	for _, period := range []string{"48h", "30d"} {
+		e2e.MustRun(w.t, master.Node, "reload") // it empties the cache
+		w.awaitIdleBucket()
+		first := w.requestsOfSearch(master, period)
+		figures = append(figures, fmt.Sprintf("a search of %s %d requests and then %d,", period, first, w.requestsOfSearch(master, period)))
 	}
 	w.t.Log(strings.Join(figures, " "))
+}
+
+// awaitIdleBucket waits until the nodes have read what they read after an outage.
+func (w *truth) awaitIdleBucket() {
+	check.Within(w.t, 4*settleTime, func() string {
+		before := w.bucket.mock.Counts()
+		w.awaitRound()
+		if lists := w.bucket.mock.Counts().Lists - before.Lists; lists > 0 {
+			return fmt.Sprint("the nodes still list the bucket ", lists, " times in a round")
+		}
+		return ""
+	})
 }
 
 // requestsOfSearch returns how often the bucket is listed and read while m counts the alerts of a period.
