@@ -41,8 +41,9 @@ func IsOtherMachine(number, laterFirst uint64, overlap time.Duration) bool {
 
 // rival describes the connections that were refused because of a link.
 type rival struct {
-	first      uint64 // the number of the first refused message
-	holderLast uint64 // the number of the link's latest message at that time
+	first      uint64     // the number of the first refused message
+	holderLast uint64     // the number of the link's latest message at that time
+	address    netip.Addr // of the first refused connection, if the link is at another node
 	began      time.Time
 	last       time.Time
 }
@@ -94,13 +95,11 @@ func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, n
 	if c == nil {
 		return nil
 	}
-	// An agent that has moved goes on counting, whereas a clone begins where it was copied. An attempt
-	// that the agent has abandoned has an old number too.
 	holder, exists := l.c.Cluster.Holder(l.life, a.number(), a.hasFarRival())
-	if !exists || number > holder.Last || c.isClosedByPeer() {
+	if !exists || c.isClosedByPeer() { // an attempt that the agent has abandoned has an old number
 		return nil
 	}
-	return a.inUseElsewhere(holder)
+	return a.checkHolder(holder, from.Addr(), number)
 }
 
 // hasFarRival reports whether a link at another node has lately kept a connection out.
@@ -110,16 +109,24 @@ func (a *agentState) hasFarRival() bool {
 	return a.farRival.isRecent()
 }
 
-// inUseElsewhere is like inUse, for a link at another node. That link may be the sender's own, from
-// before a crash in which it lost its counter.
-func (a *agentState) inUseElsewhere(holder Holder) refusal {
+// checkHolder refuses a connection unless the agent has moved from holder. An agent that moves goes on
+// counting, whereas a clone begins where it was copied. As in inUse, the refusal names the holder only if
+// that has spoken since an earlier one: a crash may have reset the agent's counter.
+func (a *agentState) checkHolder(holder Holder, from netip.Addr, number uint64) error {
 	a.linkMu.Lock()
 	defer a.linkMu.Unlock()
-	if !a.farRival.isRecent() {
-		a.farRival = &rival{holderLast: holder.Last}
+	r := a.farRival
+	isProven := r.isRecent() && holder.Last != r.holderLast
+	isKnownClone := isProven && from == r.address // its attempts count too, so it may overtake the holder
+	if number > holder.Last && !isKnownClone {
+		return nil
 	}
-	a.farRival.last = time.Now()
-	if holder.Last == a.farRival.holderLast {
+	if !r.isRecent() {
+		r = &rival{holderLast: holder.Last, address: from}
+		a.farRival = r
+	}
+	r.last = time.Now()
+	if !isProven {
 		return keyInUse(a.id, refusals.Place{})
 	}
 	return keyInUse(a.id, holder.Place)

@@ -144,10 +144,11 @@ func TestClone_IsRefusedAtOnceButNoAgentThatMoves(t *testing.T) {
 	}
 	cluster.last.Store(21)
 	n.expectRefusal(threeKeys, 12)
-	if got := n.refused(); got != "key-in-use 001 web-01 1" {
+	n.expectRefusal(threeKeys, 30)
+	if got := n.refused(); got != "key-in-use 001 web-01 2" {
 		t.Errorf("after a new message of the holder: %s", got)
 	}
-	moved := n.dial("tcp", threeKeys)
+	moved := n.dial("tcp", line(threeKeys, 2))
 	moved.count.Local = 21
 	moved.startUp()
 }
