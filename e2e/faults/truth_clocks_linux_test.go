@@ -92,6 +92,9 @@ func (w *truth) clockSteps(m *machine) []truthStep {
 
 // advance moves all clocks, and lets searches go on reaching back to the start.
 func (w *truth) advance(period time.Duration, move func(*clockshift.Clock, time.Duration)) {
+	if w.passed == 0 {
+		w.excused = append(w.excused, "feed-old:debian", "feed-old:kev") // nobody publishes newer ones
+	}
 	w.passed += period
 	w.since = fmt.Sprint((w.passed + day).Hours(), "h")
 	if w.bucket != nil {
