@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/platform/atomicfile"
 	"testudo/internal/platform/sqlitedb"
@@ -89,7 +90,7 @@ func leftovers(t *testing.T, n *localcluster.Node) (left []string) {
 		inQueue := strings.HasPrefix(rel, "queue/cluster/")
 		stage := inQueue && strings.HasSuffix(rel, "dir")
 		switch {
-		case d.IsDir() && !stage:
+		case d.IsDir() && !stage, d.Name() == layout.DiskProbe:
 		case inQueue, strings.HasSuffix(rel, ".tmp"), strings.HasSuffix(rel, ".pid"), atomicfile.IsTemporary(d.Name()):
 			left = append(left, rel)
 		}
