@@ -14,7 +14,7 @@ import (
 
 // alertsGapsCmd groups the subcommands of "testudo alerts gaps".
 type alertsGapsCmd struct {
-	List   gapsListCmd   `cmd:"" default:"withargs" help:"List the periods whose alerts no node has any more, and the outages of the cluster."`
+	List   gapsListCmd   `cmd:"" default:"withargs" help:"List the periods of lost alerts, and the outages of the cluster."`
 	Accept gapsAcceptCmd `cmd:"" help:"Accept the present gaps. Searches then still mention them, but count as complete."`
 }
 

@@ -220,5 +220,5 @@ func (t *trier) remedy() string {
 		command += " --renew"
 	}
 	return "If the shipper is yours, give it a valid token, and send the refused logs again; '" + command +
-		"' makes one. If it should no longer send, stop it, or block its address."
+		"' on the master makes one. If it should no longer send, stop it, or block its address."
 }
