@@ -220,7 +220,9 @@ func statusProblems(t *testing.T, n *localcluster.Node) string {
 	type problem struct{ Name string }
 	var status struct{ Problems []problem }
 	out, err := n.Run(t.Context(), "", "status", "--json")
-	isOfCluster := func(p problem) bool { return !e2e.IsAboutMachine(p.Name) }
+	isOfCluster := func(p problem) bool { // checkChanges keeps trying the removed tokens
+		return !e2e.IsAboutMachine(p.Name) && p.Name != "sender-token-removed"
+	}
 	if json.Unmarshal([]byte(out), &status) != nil || slices.ContainsFunc(status.Problems, isOfCluster) {
 		return fmt.Sprintf("the status of %s (%v):\n%s", n.Name, err, out)
 	}
