@@ -26,7 +26,7 @@ type truthShipper struct {
 	lines []*logLine // the lines that have got status 200
 }
 
-// addDisk puts the future home of a node on a disk of its own, if the shape has disks.
+// addDisk mounts a file system on the node's home, if the shape has "disks".
 func (w *truth) addDisk(m *machine) {
 	if !strings.Contains(w.shape, "disks") {
 		return

@@ -55,7 +55,7 @@ type Master struct {
 	adopted     []span         // the master's downtimes that are in records, but not stored yet
 	adoptedAt   time.Time      // when the last of them was added, or the master began
 	plausibleAt time.Time      // when last no record ended in the future
-	corrections []event.Health // those that aren't submitted yet
+	corrections []event.Health // alerts about corrected outages that wait to be submitted
 }
 
 // OpenMaster reads the stored outages. While the table is unreadable, the master works from memory.
