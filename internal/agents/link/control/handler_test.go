@@ -1,20 +1,16 @@
 package control
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
-	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
-	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
@@ -27,93 +23,6 @@ func peer(id int) listener.Peer {
 
 func keepAlive(uname, sum string) []byte {
 	return []byte(uname + " [Ubuntu|ubuntu: 22.04] - Wazuh v4.7.5 / 01\n" + sum + " merged.mg\n#\"_agent_ip\":192.0.2.1\n")
-}
-
-// fakeStore is an in-memory Store, Files and Groups that records its calls.
-type fakeStore struct {
-	mu      sync.Mutex
-	err     error         // returned by the database methods
-	slow    time.Duration // how long Assign takes
-	unknown bool          // if set, lookups behave as if the agent had no row yet
-	broken  agent.ID      // UpdateData panics for this agent
-	groups  map[agent.ID]string
-	sums    map[string]string
-	calls   []string
-}
-
-func (m *fakeStore) note(format string, args ...any) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.err == nil {
-		m.calls = append(m.calls, fmt.Sprintf(format, args...))
-	}
-	return m.err
-}
-
-func (m *fakeStore) fail(err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.err = err
-}
-
-func (m *fakeStore) take() []string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	calls := m.calls
-	m.calls = nil
-	return calls
-}
-
-func (m *fakeStore) AgentState(_ context.Context, id agent.ID, _ string) (agentdb.AgentState, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return agentdb.AgentState{Known: !m.unknown, Groups: m.groups[id], UpToDate: true}, m.err
-}
-
-func (m *fakeStore) UpdateSeen(_ context.Context, agents []agentdb.Seen, _ string) error {
-	ids := make([]agent.ID, len(agents))
-	for i, seen := range agents {
-		ids[i] = seen.ID
-	}
-	return m.note("seen %v", ids)
-}
-func (m *fakeStore) UpdateData(_ context.Context, d agentdb.Data) error {
-	if d.ID == m.broken {
-		panic("a mistake")
-	}
-	return m.note("%v is %s, files %s", d.ID, *d.OSUname, *d.GroupConfigStatus)
-}
-func (m *fakeStore) UpdateKeepalive(_ context.Context, id agent.ID, status, _ string) error {
-	return m.note("%v %s", id, status)
-}
-func (m *fakeStore) UpdateArrival(_ context.Context, id agent.ID, node, _ string) error {
-	return m.note("%v at %s", id, node)
-}
-func (m *fakeStore) UpdateConnectionStatus(_ context.Context, id agent.ID, status, _ string, code int64) error {
-	return m.note("%v %s %d", id, status, code)
-}
-func (m *fakeStore) UpdateStatusCode(_ context.Context, id agent.ID, code int64, _ string, version *string) error {
-	return m.note("%v code %d %s", id, code, orEmpty(version))
-}
-
-func (m *fakeStore) ResetConnectionsAt(context.Context, string, string) error { return nil }
-
-func (m *fakeStore) Sum(groups string) (string, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	sum, ok := m.sums[groups]
-	return sum, ok
-}
-func (m *fakeStore) Push(to listener.Peer, groups string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.calls = append(m.calls, "push "+groups+" to "+to.ID)
-}
-func (m *fakeStore) Stop(string) {}
-
-func (m *fakeStore) Assign(_ context.Context, id agent.ID, _ string) (string, error) {
-	time.Sleep(m.slow)
-	return agent.DefaultGroup, m.note("%v gets a group", id)
 }
 
 func newHandler(m *fakeStore) (*Handler, *fakeSender, *fakeEvents) {
@@ -393,87 +302,5 @@ func TestSlowAgent(t *testing.T) {
 	h.Control(peer(1), keepAlive("Linux", "x"))
 	if got := h.c.Counts.Agent(1).Count(traffic.Discarded); got != 1 {
 		t.Errorf("%d messages discarded, want 1", got)
-	}
-}
-
-func openStore(t testing.TB, agents int) *agentdb.Store {
-	t.Helper()
-	ctx := context.WithoutCancel(t.Context())
-	s, err := agentdb.Open(ctx, agentdb.Options{Path: filepath.Join(t.TempDir(), "global.db")})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- s.Run(ctx) }()
-	t.Cleanup(func() {
-		if err := errors.Join(s.Close(), <-ended); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := s.InsertGroup(ctx, agent.DefaultGroup); err != nil {
-		t.Fatal(err)
-	}
-	var adding sync.WaitGroup
-	turns := make(chan struct{}, 256)
-	for id := 1; id <= agents; id++ {
-		turns <- struct{}{}
-		adding.Go(func() {
-			defer func() { <-turns }()
-			if err := s.InsertAgent(ctx, agentdb.NewAgent{ID: agent.ID(id), Name: peer(id).Name}); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	adding.Wait()
-	return s
-}
-
-// TestManyAgents sends the start-ups, keep-alives and shutdowns of 1,000 agents
-// concurrently to a real database.
-func TestManyAgents(t *testing.T) {
-	const agents = 1000
-	store := openStore(t, agents)
-	m := &fakeStore{sums: map[string]string{"default": "aa"}}
-	sender, events := &fakeSender{}, &fakeEvents{}
-	h := New(Config{Store: store, Files: m, Groups: &MasterGroups{Store: store}, Events: events, Node: "m1", Host: "vm"})
-	h.Attach(sender)
-	stop := run(t, h)
-	var all sync.WaitGroup
-	for id := 1; id <= agents; id++ {
-		all.Go(func() {
-			h.Control(peer(id), []byte(startupMark+`{"version":"v4.7.5"}`))
-			h.Control(peer(id), keepAlive("Linux", "aa"))
-			h.Control(peer(id), keepAlive("Linux", "aa"))
-			if id%2 == 0 {
-				h.Control(peer(id), []byte(shutdownText))
-			}
-		})
-	}
-	all.Wait()
-	began := time.Now()
-	for tick := time.NewTicker(10 * time.Millisecond); ; <-tick.C {
-		counts, err := store.Counts(t.Context())
-		if err == nil && counts.ByStatus[agent.Active] == agents/2 && counts.ByStatus[agent.Disconnected] == agents/2 {
-			break
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatalf("agents by status: %v, %v", counts.ByStatus, err)
-		}
-	}
-	stop()
-	if got := len(sender.take()); got != 3*agents {
-		t.Errorf("%d answers, want %d", got, 3*agents)
-	}
-	if got := len(events.take()); got != agents/2 {
-		t.Errorf("%d events, want %d", got, agents/2)
-	}
-	list, _, err := store.Agents(t.Context(), agentdb.Filter{Limit: agents})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, a := range list {
-		if a.Node != "m1" || a.Version != "Wazuh v4.7.5" || strings.Join(a.Groups, ",") != agent.DefaultGroup {
-			t.Errorf("agent %v: %+v", a.ID, a)
-		}
 	}
 }
