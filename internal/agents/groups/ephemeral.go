@@ -18,9 +18,9 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// ephemeralFile makes the group in whose directory it lies ephemeral (docs/agents.md#let-agents-come-and-go).
-// It holds an Expiry. So the setting is replicated, backed up and recorded like any file of the group,
-// and ends with the group. Agents don't get the file.
+// ephemeralFile, in a group's directory, makes the group ephemeral (docs/agents.md#let-agents-come-and-go). It
+// holds an Expiry. As a file of the group, the setting is replicated, backed up, kept in the history and removed
+// with the group. Agents don't get the file.
 const ephemeralFile = "testudo-ephemeral"
 
 // Expiry is how long an agent of an ephemeral group may be disconnected before it is removed. It is 0
@@ -87,7 +87,7 @@ func CheckExpiryFile(file string, content []byte) error {
 	return err
 }
 
-// ExpiryOf returns the Expiry of an agent in these groups: the longest one, or 0 unless all of them are
+// ExpiryOf returns the Expiry of an agent in these groups: the longest Expiry, or 0 unless all groups are
 // ephemeral. A group whose file is unreadable is ordinary, so that an accident silences no agent.
 func ExpiryOf(home confine.Dir, groups ...string) (longest Expiry) {
 	for _, group := range groups {
@@ -109,8 +109,8 @@ func readExpiry(home confine.Dir, group string) Expiry {
 		return 0
 	}
 	defer f.Close()
-	text, _ := io.ReadAll(io.LimitReader(f, maxExpiryText+1)) // a part of the text lacks its unit
-	e, _ := ParseExpiry(string(text))                         // the master holds an invalid file back, and reports it
+	text, _ := io.ReadAll(io.LimitReader(f, maxExpiryText+1)) // after a failed read the unit is missing, so parsing fails
+	e, _ := ParseExpiry(string(text))                         // 0 if invalid; the master reports the file
 	return e
 }
 

@@ -65,7 +65,7 @@ type Config struct {
 	RemoveAfter time.Duration
 	// Remove removes an agent and its key; see RemoveThrough.
 	Remove func(ctx context.Context, id agent.ID) error
-	// IsEphemeral accepts the agents that come and go without an event. It may be nil.
+	// IsEphemeral reports whether an agent's silence and removal raise no event. It may be nil.
 	IsEphemeral func(agent.ID) bool
 	// Removed is called after Remove has succeeded. It may be nil.
 	Removed func(id agent.ID, name string)

@@ -52,8 +52,8 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	return nil
 }
 
-// disconnectedFor returns agents that have surely been disconnected for a time, whatever the clock
-// showed when they left.
+// disconnectedFor returns up to maxRemovals agents that have been disconnected for at least d, even if the clock
+// was wrong when they left.
 func (m *Monitor) disconnectedFor(ctx context.Context, d time.Duration) ([]agent.ID, error) {
 	ids, err := m.c.Store.DisconnectedBefore(ctx, m.c.Clock.Cutoff(d).Unix(), maxRemovals)
 	if err != nil {

@@ -80,7 +80,7 @@ func (m *Monitor) recordSent(ctx context.Context) error {
 
 	changes := ledger.Records{}
 	for _, disconnection := range m.sent {
-		if !m.c.IsEphemeral(disconnection.ID) { // it has had no event, and its ids would fill the table
+		if !m.c.IsEphemeral(disconnection.ID) { // ephemeral agents have no event, and would fill the table
 			changes[slotOf(disconnection.ID)] = fmt.Appendf(nil, slotFormat, int(disconnection.ID), time.Now().Unix())
 		}
 	}

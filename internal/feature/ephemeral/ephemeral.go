@@ -1,8 +1,8 @@
-// Package ephemeral removes the agents of ephemeral groups once they have been gone for their groups'
-// time (docs/reference/agents.md#ephemeral-groups).
+// Package ephemeral removes the agents of ephemeral groups once they have been disconnected for their groups'
+// expiry (docs/reference/agents.md#ephemeral-groups).
 //
-// It must never remove an agent that lives. So it counts only the time in which this master has run and
-// could have heard of the agent, on the monotonic clock. Before a removal it also asks every node.
+// It must never remove a running agent. So it counts only the time in which this master has run and the agent
+// could have connected, on the monotonic clock. Before a removal it also asks every node.
 package ephemeral
 
 import (
@@ -25,12 +25,12 @@ import (
 
 const (
 	feature      = "ephemeral"
-	cmdConnected = "t_connected" // from the master: ids; the reply has those of connected agents
+	cmdConnected = "t_connected" // the master sends agent ids; the reply lists the connected agents
 
 	batchSize  = 100
 	maxMessage = 16 * batchSize
 
-	// interval is the longest pause between two looks at the agents.
+	// interval is the longest pause between two scans of the agents.
 	interval = 5 * time.Second
 )
 
@@ -46,12 +46,12 @@ type Master struct {
 	Agents   Agents
 	Cluster  *fanout.Cluster
 	ExpiryOf func(groupList string) groups.Expiry
-	// Grace is how long a living agent may need to come back after an outage.
+	// Grace is how long a running agent may need to come back after an outage.
 	Grace time.Duration
 	// IsDeaf reports whether agents seem unable to reach the cluster.
 	IsDeaf func() bool
 	Clock  *trustedtime.Clock
-	// Remove removes an agent and records that.
+	// Remove removes an agent and writes the audit record.
 	Remove func(ctx context.Context, id agent.ID, name string) error
 	Log    *slog.Logger
 
@@ -67,11 +67,13 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 // Run removes the agents that are due, until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	w := watch{grace: m.Grace, clock: m.Clock}
-	for lifecycle.WaitTick(ctx, min(interval, max(m.Grace/4, time.Second/4))) {
+	pause := min(interval, max(m.Grace/4, time.Second/4))
+	for lifecycle.WaitTick(ctx, pause) {
 		absent, err := m.absent(ctx)
 		if err == nil {
 			canHear := len(m.Cluster.Absent()) == 0 && !m.IsDeaf()
-			err = m.removeAll(ctx, w.update(time.Now(), absent, canHear))
+			due := w.update(time.Now(), absent, canHear)
+			err = m.removeAll(ctx, due)
 		}
 		if err == nil {
 			m.failing.Recovered(m.Log, "Agents of ephemeral groups can be removed again.")
@@ -101,7 +103,7 @@ func (m *Master) absent(ctx context.Context) (absent []absence, err error) {
 	return absent, err
 }
 
-// removeAll removes those of the agents that no node knows to be connected. It stops if a node doesn't answer.
+// removeAll removes the due agents, unless a node reports them as connected. It stops if a node doesn't answer.
 func (m *Master) removeAll(ctx context.Context, due []absence) error {
 	for batch := range slices.Chunk(due, batchSize) {
 		connected, isComplete := m.askWorkers(ctx, batch)
@@ -122,8 +124,8 @@ func (m *Master) removeAll(ctx context.Context, due []absence) error {
 	return nil
 }
 
-// askWorkers returns the agents that are connected to a worker. For one that can't be asked, such as
-// Wazuh, the reports that it has sent must do.
+// askWorkers returns the agents that are connected to a worker. isComplete is false if a worker didn't answer. A
+// worker without the feature, such as Wazuh, isn't asked: the master relies on its regular reports.
 func (m *Master) askWorkers(ctx context.Context, batch []absence) (connected []agent.ID, isComplete bool) {
 	ids := make([]agent.ID, len(batch))
 	for i, a := range batch {
@@ -144,7 +146,8 @@ func (m *Master) askWorkers(ctx context.Context, batch []absence) (connected []a
 	for _, ids := range answers {
 		connected = append(connected, ids...)
 	}
-	return connected, !slices.ContainsFunc(gaps, func(g fanout.Gap) bool { return !g.IsUnsupported() })
+	hasFailed := func(g fanout.Gap) bool { return !g.IsUnsupported() }
+	return connected, !slices.ContainsFunc(gaps, hasFailed)
 }
 
 // Worker is a worker's end of the exchange.

@@ -10,7 +10,7 @@ import (
 
 const day = 24 * time.Hour
 
-// stretch is a series of looks.
+// stretch is a series of scans.
 type stretch struct {
 	lasts, step time.Duration
 	isDeaf      bool

@@ -7,8 +7,8 @@ import (
 	"testudo/internal/installation/trustedtime"
 )
 
-// longWatch is how much of a longer expiry this master must see for itself. Dates decide the rest, or
-// frequent restarts would keep the agents for ever.
+// longWatch is the longest time for which this master must observe an absence itself. For the rest of a longer
+// expiry it trusts timestamps; otherwise frequent restarts would keep the agents for ever.
 const longWatch = time.Hour
 
 // absence is an ephemeral agent that isn't connected.
@@ -23,25 +23,26 @@ type watch struct {
 	grace time.Duration
 	clock *trustedtime.Clock
 
-	looked   time.Time // zero unless the master could hear agents at the previous look
+	lastScan time.Time // the time of the previous scan; zero if agents couldn't connect then
 	progress map[agentdb.Absence]progress
 }
 
-// progress is what the master has seen of one absence.
+// progress records how long the master has observed one absence.
 type progress struct {
 	noticed time.Time
-	watched time.Duration // the part since then in which it would have heard of the agent
+	watched time.Duration // the time since then in which the agent could have connected
 }
 
-// update takes the result of one look, and returns the agents that are due.
+// update takes the result of one scan, and returns the agents that are due for removal. canHear says whether
+// agents can reach the cluster.
 func (w *watch) update(now time.Time, absent []absence, canHear bool) (due []absence) {
 	var step time.Duration
-	if !w.looked.IsZero() {
-		step = now.Sub(w.looked)
+	if !w.lastScan.IsZero() {
+		step = now.Sub(w.lastScan)
 	}
-	w.looked = time.Time{}
+	w.lastScan = time.Time{}
 	if canHear {
-		w.looked = now
+		w.lastScan = now
 	}
 
 	next := make(map[agentdb.Absence]progress, len(absent))
@@ -49,7 +50,8 @@ func (w *watch) update(now time.Time, absent []absence, canHear bool) (due []abs
 		needed := max(min(a.expiry, longWatch), w.grace)
 		p, isKnown := w.progress[a.Absence]
 		if isKnown {
-			p.watched += min(step, needed/2) // a long step is a pause of this machine, and mustn't decide alone
+			// A long step means that the master was paused, which alone mustn't make an agent due.
+			p.watched += min(step, needed/2)
 		} else {
 			p.noticed = now
 		}

@@ -57,8 +57,8 @@ func (f *cloneFinder) arrive(id agent.ID, node string) (isNew bool) {
 // random order gives each its turn.
 func (f *cloneFinder) next() []agent.ID { return firstAgents(slices.Collect(maps.Keys(f.suspects))) }
 
-// examine compares the links of the given suspects, and returns the orders that follow. skew bounds the
-// time between the moments at which the nodes have read their states.
+// examine compares the links of the given suspects, and returns the resulting orders. skew is the longest possible
+// time between two nodes' snapshots.
 func (f *cloneFinder) examine(ids []agent.ID, states map[string]state, now time.Time, skew time.Duration) (orders []nodeOrder) {
 	byAgent := map[agent.ID]map[string]*nodeLink{}
 	for _, id := range ids {
@@ -85,7 +85,7 @@ func (f *cloneFinder) examine(ids []agent.ID, states map[string]state, now time.
 	return orders
 }
 
-// follow takes over the current state of the links, and examines each pair.
+// follow records the current state of the links, and examines each pair.
 func (o *overlap) follow(links map[string]*nodeLink, now time.Time, skew time.Duration) (orders []nodeOrder) {
 	maps.DeleteFunc(links, func(_ string, k *nodeLink) bool { return !k.IsLive })
 	isNew := !maps.EqualFunc(links, o.links, func(a, b *nodeLink) bool { return a.Number == b.Number })
@@ -109,8 +109,8 @@ func (o *overlap) follow(links map[string]*nodeLink, now time.Time, skew time.Du
 			case areTwoMachines(earlier, later, skew):
 				return []nodeOrder{eviction(earlier, later)}
 			case isNew && listener.IsOtherMachine(earlier.Last, later.First, 0):
-				// Make both speak. An agent that has only moved isn't disturbed, because a message
-				// to its old connection would make its kernel drop the unsent events.
+				// Probe both links. Don't probe an agent that has only moved, because a message to its old
+				// connection would make its kernel drop the unsent events.
 				orders = append(orders, earlier.order(), later.order())
 			}
 		}
@@ -120,14 +120,15 @@ func (o *overlap) follow(links map[string]*nodeLink, now time.Time, skew time.Du
 
 // areTwoMachines reports whether two links were in use at the same time.
 func areTwoMachines(earlier, later *nodeLink, skew time.Duration) bool {
-	if isOrderKnown := earlier.Age-later.Age > skew && !later.IsResumed; !isOrderKnown {
+	isOrderKnown := earlier.Age-later.Age > skew && !later.IsResumed
+	if !isOrderKnown {
 		return earlier.outlasts(later) && later.outlasts(earlier)
 	}
 	isLaterUsed := later.Last != later.First // a frozen node may accept an attempt that the agent has abandoned
 	return earlier.outlasts(later) && isLaterUsed
 }
 
-// outlasts reports whether k has carried a message that was sent after the other link's first one.
+// outlasts reports whether k has carried a message that was sent after the other link's first message.
 func (k *nodeLink) outlasts(other *nodeLink) bool {
 	return k.spokeAfter > 0 && listener.IsOtherMachine(k.Last, other.First, k.spokeAfter)
 }

@@ -39,7 +39,7 @@ type Master struct {
 	holders  map[agent.ID]listener.Holder
 }
 
-// cursor says up to which link the master knows a node's arrivals.
+// cursor holds the number of a node's latest link that the master has seen.
 type cursor struct {
 	session *session.Session // nil for the master itself
 	newest  uint64
@@ -55,15 +55,14 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// holder returns where an agent is connected, apart from the asking node. A node that doesn't answer
-// holds no agent.
+// holder returns where an agent is connected, apart from the asking node. It ignores nodes that don't answer.
 func (m *Master) holder(ctx context.Context, id agent.ID, asker string) listener.Holder {
 	isOther := func(node string) bool { return node != asker }
 	states, _ := m.ask(ctx, isOther, func(string) request { return request{Links: []agent.ID{id}} })
 	return holdersIn(states)[id]
 }
 
-// ask returns the states of the selected nodes, and the nodes that gave none.
+// ask returns the states of the selected nodes, and the nodes that didn't answer.
 func (m *Master) ask(ctx context.Context, only func(node string) bool, requestFor func(node string) request) (map[string]state, []fanout.Gap) {
 	return fanout.Ask(ctx, m.Cluster, fanout.Question[state]{
 		Feature: feature,
@@ -76,9 +75,12 @@ func (m *Master) ask(ctx context.Context, only func(node string) bool, requestFo
 	})
 }
 
-// Run holds the rounds until ctx ends.
+// Run runs the rounds until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
-	m.Node.find.Store(new(findHolder(func(ctx context.Context, id agent.ID) listener.Holder { return m.holder(ctx, id, m.Cluster.Self) })))
+	var find findHolder = func(ctx context.Context, id agent.ID) listener.Holder {
+		return m.holder(ctx, id, m.Cluster.Self)
+	}
+	m.Node.find.Store(&find)
 	defer m.Node.find.Store(nil)
 	board := m.Health.Scope()
 	defer board.ClearOwn()
@@ -93,7 +95,9 @@ func (m *Master) Run(ctx context.Context) error {
 func (m *Master) round(ctx context.Context, board *status.Board) (isUrgent bool) {
 	began := time.Now()
 	if m.clones == nil || began.Sub(m.relisted) > relistInterval {
-		m.clones, m.cursors, m.relisted = newCloneFinder(), map[string]cursor{}, began
+		m.clones = newCloneFinder()
+		m.cursors = map[string]cursor{}
+		m.relisted = began
 	}
 	suspects := m.clones.next()
 	requests, sessions := m.requests(slices.Concat(suspects, firstAgents(m.Judge.Agents())))
@@ -115,12 +119,14 @@ func (m *Master) round(ctx context.Context, board *status.Board) (isUrgent bool)
 	for node, s := range states {
 		m.cursors[node] = cursor{sessions[node], s.Newest}
 		for _, id := range s.Arrived {
-			if _, exists := keys.Key(id); exists && m.clones.arrive(id, node) {
-				isUrgent = true
+			if _, exists := keys.Key(id); !exists {
+				continue
 			}
+			isNewSuspect := m.clones.arrive(id, node)
+			isUrgent = isUrgent || isNewSuspect
 		}
 		if node != m.Cluster.Self {
-			s.Refusals.Entries = slices.DeleteFunc(s.Refusals.Entries, isNodesOwn)
+			s.Refusals.Entries = slices.DeleteFunc(s.Refusals.Entries, isJudgedLocally)
 		}
 		reports[node] = s.Refusals
 	}
@@ -155,8 +161,8 @@ func (m *Master) requests(links []agent.ID) (map[string]request, map[string]*ses
 	return requests, sessions
 }
 
-// sharedKeys returns the keys that all nodes must guard: those of the refused clones, and those of
-// the clones that this round evicts.
+// sharedKeys returns the keys that all nodes must guard: the keys of refused clones, and of the clones that this
+// round evicts.
 func (m *Master) sharedKeys() (list []sharedKey) {
 	rivals := m.Judge.SharedKeys()
 	for _, o := range m.orders {

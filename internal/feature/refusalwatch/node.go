@@ -18,11 +18,11 @@ import (
 const (
 	// sharedLifetime is how long a node guards a shared key after the master has last named it.
 	sharedLifetime = 5 * roundInterval
-	// maxQuestions is how many connections ask the master for the holder of their key at a time.
+	// maxQuestions limits the concurrent lookups of a key's holder.
 	maxQuestions = 4
-	// checksPerSecond limits how many ordinary connections ask, so that a storm of them waits for nobody.
+	// checksPerSecond limits the holder lookups for unsuspected agents, so that a reconnect storm isn't delayed.
 	checksPerSecond = 10
-	// maxProbes limits the agents that wait to be asked for a sign of life, and probeTime the wait for each.
+	// maxProbes limits the queued probes, and probeTime is the timeout of each.
 	maxProbes = 64
 	probeTime = time.Second
 )
@@ -52,7 +52,7 @@ type Node struct {
 	probes    chan agent.ID
 }
 
-// guardedKey is a shared key as a node keeps it.
+// guardedKey is a shared key with the time at which the master last named it.
 type guardedKey struct {
 	sharedKey
 	received time.Time
@@ -60,7 +60,7 @@ type guardedKey struct {
 
 func (k guardedKey) isCurrent() bool { return time.Since(k.received) <= sharedLifetime }
 
-// NewNode returns the end of the named node.
+// NewNode returns the Node for the node with this name.
 func NewNode(name string, table *refusals.Table) *Node {
 	return &Node{
 		Name:      name,
@@ -71,8 +71,8 @@ func NewNode(name string, table *refusals.Table) *Node {
 	}
 }
 
-// Run asks agents for signs of life until ctx ends. That shortens the time for which a clone is
-// connected, because the other machine's next keep-alive may be 20 s away.
+// Run probes agents until ctx ends, so that they send a message. That exposes a clone sooner, because the other
+// machine's next keep-alive may be 20 s away.
 func (n *Node) Run(ctx context.Context) error {
 	for {
 		select {
@@ -80,7 +80,7 @@ func (n *Node) Run(ctx context.Context) error {
 			return nil
 		case id := <-n.probes:
 			asking, cancel := context.WithTimeout(ctx, probeTime)
-			_, _ = n.Ask(asking, id.String(), []byte("agent getstate")) // the port notices any answer
+			_, _ = n.Ask(asking, id.String(), []byte("agent getstate")) // only the answer's message number matters
 			cancel()
 		}
 	}
@@ -110,8 +110,9 @@ func (n *Node) HolderOfSharedKey(ctx context.Context, id agent.ID, from netip.Ad
 		holder = n.askForHolder(ctx, id).Place
 	}
 	from = from.WithZone("")
+	isElsewhere := holder.Node != "" && holder.Node != n.Name
 	isHolderItself := from == holder.Address && !slices.Contains(key.Rivals, from) // its old connection is half-open
-	return holder, holder.Node != "" && holder.Node != n.Name && !isHolderItself
+	return holder, isElsewhere && !isHolderItself
 }
 
 func (n *Node) askForHolder(ctx context.Context, id agent.ID) (holder listener.Holder) {
@@ -149,10 +150,10 @@ func (n *Node) answer(r request) (s state) {
 	return s
 }
 
-// follow takes over the shared keys of a round, and carries out its orders.
+// follow stores the shared keys of a round, and carries out its orders.
 func (n *Node) follow(r *round) {
 	shared := map[agent.ID]guardedKey{}
-	if old := n.shared.Load(); old != nil { // a new master needs some rounds to learn of them
+	if old := n.shared.Load(); old != nil { // keep recent keys: a new master needs some rounds to find them
 		shared = maps.Clone(*old)
 		maps.DeleteFunc(shared, func(_ agent.ID, k guardedKey) bool { return !k.isCurrent() })
 	}
@@ -169,7 +170,7 @@ func (n *Node) follow(r *round) {
 		default:
 			select {
 			case n.probes <- o.Agent:
-			default: // its next keep-alive will do
+			default: // the queue is full; the agent's next keep-alive will do
 			}
 		}
 	}

@@ -26,11 +26,11 @@ var (
 )
 
 const (
-	// roundInterval is that of the health rounds, so that both wake the nodes together.
+	// roundInterval equals the interval of the health rounds, so that both wake the nodes together.
 	roundInterval = 2 * time.Second
 	// nodeTimeout is how long the master waits for a worker.
 	nodeTimeout = time.Second
-	// maxAgents limits each list of agents in a request. The others get their turn in later rounds.
+	// maxAgents limits each list of agents in a request. Further agents get their turn in later rounds.
 	maxAgents = 1024
 
 	maxRequestBytes = 1 << 20
@@ -39,7 +39,7 @@ const (
 
 // request is the master's question to a node.
 type request struct {
-	Links []agent.ID `json:"links,omitempty"` // whose links the node reports
+	Links []agent.ID `json:"links,omitempty"` // the agents whose links the node reports
 	Round *round     `json:"round,omitempty"` // nil for a question between the rounds
 }
 
@@ -63,7 +63,7 @@ type sharedKey struct {
 type order struct {
 	Agent agent.ID `json:"agent"`
 	Link  uint64   `json:"link"`
-	// Holder, if set, makes the node close the link. Otherwise it asks the agent for a sign of life.
+	// Holder, if set, makes the node close the link. Otherwise the node probes the agent.
 	Holder refusals.Place `json:"holder,omitzero"`
 }
 

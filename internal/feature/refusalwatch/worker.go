@@ -34,9 +34,9 @@ type Worker struct {
 	lastRound monotime.Time
 }
 
-// isNodesOwn reports whether each node raises the finding for an entry itself. A refused version
-// needs no sum over the nodes, and monitoring looks for its condition at the node.
-func isNodesOwn(e refusals.Entry) bool { return e.Machine.Reason == refusals.TooNew }
+// isJudgedLocally reports whether each node raises the finding for an entry itself. A refused version needs no sum
+// over the nodes, and monitoring looks for its condition at the node.
+func isJudgedLocally(e refusals.Entry) bool { return e.Machine.Reason == refusals.TooNew }
 
 // Offer implements member.Exchange.
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
@@ -51,7 +51,7 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	return w.calls.Track(s)
 }
 
-// holder asks the master where an agent is connected. Without an answer, no node holds the agent.
+// holder asks the master where an agent is connected. It returns the zero Holder if the master doesn't answer.
 func (w *Worker) holder(ctx context.Context, id agent.ID) listener.Holder {
 	master := w.calls.Master()
 	if master == nil || !master.PeerHas(feature) {
@@ -80,7 +80,7 @@ func (w *Worker) Run(ctx context.Context) error {
 
 		report := w.Node.Table.Report()
 		if !isAlone {
-			report.Entries = slices.DeleteFunc(report.Entries, func(e refusals.Entry) bool { return !isNodesOwn(e) })
+			report.Entries = slices.DeleteFunc(report.Entries, func(e refusals.Entry) bool { return !isJudgedLocally(e) })
 		}
 		w.Judge.Update(time.Now(), map[string]refusals.Report{w.Node.Name: report})
 		own := w.Node.answer(request{Links: w.Judge.Agents()})

@@ -2,7 +2,7 @@
 // (docs/internals/search.md#removed-agents).
 //
 // The master compares checksums with a worker when it connects, and after a change on either node.
-// Records go both ways, so a restored master gets back those that are newer than its backup.
+// Records go both ways, so a restored master gets back the records that are newer than its backup.
 package removedsync
 
 import (
@@ -24,7 +24,7 @@ import (
 const (
 	feature    = "removed"
 	cmdSums    = "t_rm_sums"  // from the master; the reply is a checksum for each key
-	cmdMerge   = "t_rm_merge" // from the master: records, null if it lacks one; the reply has those that then differ
+	cmdMerge   = "t_rm_merge" // from the master: its records, or null; the reply has the records that still differ
 	cmdChanged = "t_rm_new"   // from a worker: its table has changed
 
 	batchSize  = 64 // records in one cmdMerge
@@ -131,7 +131,7 @@ func (w Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context
 
 func (w Worker) sums(context.Context, []byte) ([]byte, error) { return json.Marshal(w.Table.Sums()) }
 
-// merge takes the master's records, and returns those of which this node knows more.
+// merge applies the master's records, and returns this node's records that still differ from the master's.
 func (w Worker) merge(ctx context.Context, payload []byte) ([]byte, error) {
 	var asked ledger.Records
 	if err := json.Unmarshal(payload, &asked); err != nil {

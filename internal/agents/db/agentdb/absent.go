@@ -13,11 +13,10 @@ type Absence struct {
 	ID        agent.ID
 	Name      string
 	Groups    string // separated by commas
-	Keepalive int64  // the last one before it
+	Keepalive int64  // the time of the last keep-alive before the absence
 }
 
-// GroupLists returns the distinct lists of groups that agents have, each separated by commas, with the
-// number of their agents.
+// GroupLists returns the number of agents for each distinct, comma-separated list of groups.
 func (s *Store) GroupLists() map[string]int {
 	s.roster.mu.RLock()
 	defer s.roster.mu.RUnlock()
@@ -29,7 +28,8 @@ func (s *Store) GroupLists() map[string]int {
 func (s *Store) EachAbsent(ctx context.Context, visit func(a Absence, since time.Time)) error {
 	return s.roster.scan(ctx, agent.Manager, func(r *record) {
 		if r.grouped && !r.isConnected() {
-			visit(Absence{r.id, r.name, r.group, r.keepalive}, time.Unix(max(r.addedAt, r.keepalive, r.disconnectedAt), 0))
+			since := time.Unix(max(r.addedAt, r.keepalive, r.disconnectedAt), 0)
+			visit(Absence{r.id, r.name, r.group, r.keepalive}, since)
 		}
 	})
 }

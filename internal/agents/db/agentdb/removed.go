@@ -9,8 +9,8 @@ import (
 
 // This file hands the agents that leave the database over to Options.Removed.
 
-// noteRemoval remembers an agent whose row or groups the transaction deletes. One that has neither
-// connected nor had a group needs no record.
+// noteRemoval remembers an agent whose row or groups the transaction deletes. It skips an agent that has never
+// connected and has no group.
 func (t *tx) noteRemoval(id agent.ID) {
 	r, exists := t.get(id)
 	groups := t.waitingGroups(id)
@@ -22,8 +22,8 @@ func (t *tx) noteRemoval(id agent.ID) {
 	}
 }
 
-// recordRemovals stores the transaction's removals before its commit. Until Store.endRemovals,
-// PresentGroups returns none for them, because a query may already miss their rows.
+// recordRemovals stores the transaction's removals before its commit. Until Store.endRemovals, PresentGroups
+// returns no groups for these agents, because a query may already miss their rows.
 func (t *tx) recordRemovals(ctx context.Context) {
 	if len(t.removals) == 0 || t.s.o.Removed == nil {
 		return

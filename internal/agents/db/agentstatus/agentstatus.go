@@ -67,7 +67,7 @@ type Config struct {
 	// Disconnected, if set, is called with the agents that have timed out. It must not
 	// block.
 	Disconnected func(ids []agent.ID)
-	// IsEphemeral accepts the agents that are expected to fall silent. It may be nil.
+	// IsEphemeral reports whether an agent is expected to fall silent. It may be nil.
 	IsEphemeral func(agent.ID) bool
 	// IsWorker reports whether the node is a worker at the moment. nil means never.
 	IsWorker func() bool
@@ -89,7 +89,7 @@ type Tracker struct {
 	countFailures   logging.Recurring
 	fillFailures    logging.Recurring
 
-	isWarning atomic.Bool // condition is raised
+	isWarning atomic.Bool // the mass timeout warning is raised
 
 	mu     sync.Mutex
 	latest Counts

@@ -129,7 +129,8 @@ func (r *Reconciler) release(d damage, gone []agent.ID, known int, now time.Time
 
 // splitEphemeral returns the agents whose removal a worker needn't delay, and the others.
 func (r *Reconciler) splitEphemeral(d damage, gone []agent.ID) (ephemeral, others []agent.ID) {
-	if r.cfg.IsEphemeral == nil || r.cfg.IsMaster() || d != intact && d != empty {
+	isDamaged := d != intact && d != empty
+	if r.cfg.IsEphemeral == nil || r.cfg.IsMaster() || isDamaged {
 		return nil, gone
 	}
 	for _, id := range gone {

@@ -105,8 +105,8 @@ type Config struct {
 	// Expected returns the agents whose keys are about to arrive in client.keys. Their
 	// rows are kept. It may be nil.
 	Expected func() map[agent.ID]bool
-	// IsEphemeral accepts the agents that may all go at once. A worker doesn't take that for an
-	// accident. It may be nil.
+	// IsEphemeral reports whether an agent is ephemeral. Many ephemeral agents may go at once, so a worker doesn't
+	// delay their removal. It may be nil.
 	IsEphemeral func(agent.ID) bool
 	Log         *slog.Logger
 	Metrics     *status.Registry

@@ -36,7 +36,8 @@ func (a Agent) revised(groups string) Agent {
 	return a
 }
 
-// isNewer reports whether a should replace b. A record without groups may be from a node that never learnt them.
+// isNewer reports whether a should replace b. At the same revision, a record with groups wins, because an empty
+// record may come from a node that never learnt the groups.
 func (a Agent) isNewer(b Agent) bool {
 	return a.revision > b.revision || a.revision == b.revision && b.Groups == "" && a.Groups != ""
 }
@@ -65,7 +66,8 @@ func newBlock(agents []Agent, latest int64) block {
 	for _, a := range agents {
 		if _, isListed := offsets[a.Groups]; !isListed {
 			offsets[a.Groups] = len(lists)
-			lists = append(append(lists, a.Groups...), '\n')
+			lists = append(lists, a.Groups...)
+			lists = append(lists, '\n')
 		}
 		b = binary.LittleEndian.AppendUint32(b, uint32(a.ID))
 		b = binary.LittleEndian.AppendUint32(b, uint32(a.Name))
@@ -128,9 +130,9 @@ func (b block) entry(i int) Agent {
 	}
 }
 
-// agents returns the entries from the index first up to the id last.
+// agents returns the entries that start at the index first and have an id of at most last.
 func (b block) agents(first int, last agent.ID) (agents []Agent) {
-	lists := map[uint32]string{} // so that many entries don't multiply a long list
+	lists := map[uint32]string{} // entries share one copy of each list, which may be long
 	for i := first; i < b.len() && b.entry(i).ID <= last; i++ {
 		offset := b.offset(i)
 		if _, isRead := lists[offset]; !isRead {
@@ -166,8 +168,8 @@ func (b block) with(added []Agent, latest int64, choose func(old, added Agent) A
 	return newBlock(chosen, latest)
 }
 
-// merged returns the agents of both blocks. b wins unless other has a newer record. The time is
-// b's, so that two nodes end with equal blocks.
+// merged returns the agents of both blocks. b wins unless other has a newer record. The result keeps b's time, so
+// that two nodes end with equal blocks.
 func (b block) merged(other block) block {
 	return b.with(other.all(), cmp.Or(b.latest(), other.latest()), preferNewer)
 }

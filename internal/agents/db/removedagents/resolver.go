@@ -20,16 +20,16 @@ type Rows interface {
 	PresentGroups(id agent.ID) []string
 }
 
-// Resolver tells whose an alert is, from the id and the name in it. The name 0 stands for the id's
-// latest holder, if that is certain.
+// Resolver finds the agent that an alert belongs to, from the alert's agent id and name. The name 0 stands for the
+// id's latest holder, if that holder is certain.
 type Resolver struct {
 	Table *Table
 	Keys  Keys
 	Rows  Rows // nil if the database is external
 }
 
-// LastGroups returns the groups that an agent had at its removal. Without a record it returns nil and
-// false. If the agent is back, as after a restore, and has groups again, it returns those and false.
+// LastGroups returns the groups that an agent had at its removal. Without a record it returns nil and false. If
+// the agent is back, as after a restore, and has groups again, it returns the present groups and false.
 func (r Resolver) LastGroups(id agent.ID, name agent.NameHash) (groups []string, isRemoved bool) {
 	holders := r.Table.Holders(id)
 	i := slices.IndexFunc(holders, func(a Agent) bool { return a.Name == name })
@@ -56,8 +56,8 @@ func (r Resolver) presentGroups(id agent.ID) (groups []string, exists bool) {
 	return groups, len(groups) > 0
 }
 
-// IsFormer reports whether another agent has the id, or may have had it last. Permissions for the id
-// don't cover such an alert.
+// IsFormer reports whether another agent has the id, or may have had it last. Permissions for the id then don't
+// cover the named agent's alerts.
 func (r Resolver) IsFormer(id agent.ID, name agent.NameHash) bool {
 	if name == 0 || r.Keys.Has(id) {
 		return r.Keys.IsFormer(id, name)
@@ -68,8 +68,9 @@ func (r Resolver) IsFormer(id agent.ID, name agent.NameHash) bool {
 
 // IsForgotten reports whether an id belongs to no agent, and has no record either.
 func (r Resolver) IsForgotten(id agent.ID) bool {
+	// Look for the row first, because the record is written before the row is deleted.
 	isPresent := id == agent.Manager || r.Keys.Has(id) || r.Rows != nil && r.Rows.Has(id)
-	return !isPresent && len(r.Table.Holders(id)) == 0 // in this order, because the record is written before the row goes
+	return !isPresent && len(r.Table.Holders(id)) == 0
 }
 
 // Names returns the names of the removed agents that have had an id.

@@ -42,7 +42,7 @@ func joinBackup(r ledger.Restore) (ledger.Records, bool) {
 }
 
 const (
-	// MaxBytes bounds the table. That is about 600,000 agents, whose ids are in sequence.
+	// MaxBytes bounds the table. It is enough for about 600,000 agents with consecutive ids.
 	MaxBytes = 8 << 20
 	// blockOverhead is added to the size of each block, which bounds their number.
 	blockOverhead = 128
@@ -66,7 +66,7 @@ type Table struct {
 	changed wakeup.Broadcast
 }
 
-// Open returns the table in a store of State. If that is unreadable, the table begins empty.
+// Open returns the table in a store of State. If the store is unreadable, the table begins empty.
 func Open(ctx context.Context, store *ledger.Store) *Table {
 	t := InMemory(nil)
 	t.store = store
@@ -74,7 +74,7 @@ func Open(ctx context.Context, store *ledger.Store) *Table {
 	return t
 }
 
-// InMemory returns a table with some records of State. It saves nothing.
+// InMemory returns a table with the given records of State. It saves nothing.
 func InMemory(records ledger.Records) *Table {
 	t := &Table{maxBytes: MaxBytes, unsaved: map[string]bool{}, blocks: ledger.Records{}}
 	t.apply(records)
@@ -130,15 +130,15 @@ func (t *Table) Holders(id agent.ID) []Agent {
 	return b.holders(id)
 }
 
-// HasAgents reports whether the table has any.
+// HasAgents reports whether the table has any removed agent.
 func (t *Table) HasAgents() bool {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return len(t.blocks) > 0
 }
 
-// Add records agents that this node is about to forget, and returns once they are on disk. A worker's
-// record never replaces a master's, and a record without groups replaces none.
+// Add records agents that this node is about to forget, and waits for the write to disk. A worker's record never
+// replaces a master's. A record without groups never replaces an existing record.
 func (t *Table) Add(ctx context.Context, agents []Agent, isMaster bool) {
 	byKey := map[string][]Agent{}
 	for _, a := range agents {
@@ -148,8 +148,9 @@ func (t *Table) Add(ctx context.Context, agents []Agent, isMaster bool) {
 		byKey[keyOf(a.ID)] = append(byKey[keyOf(a.ID)], a)
 	}
 	choose := func(old, added Agent) Agent {
+		wouldOverruleMaster := !isMaster && old.revision > 0
 		switch {
-		case added.Groups == "" || !isMaster && old.revision > 0:
+		case added.Groups == "" || wouldOverruleMaster:
 			return old
 		case isMaster:
 			return old.revised(added.Groups)
@@ -163,8 +164,8 @@ func (t *Table) Add(ctx context.Context, agents []Agent, isMaster bool) {
 	})
 }
 
-// ForgetGroup takes all removed agents out of a group. The master calls it when it adds a group,
-// which mustn't inherit the agents of an earlier one with its name.
+// ForgetGroup takes all removed agents out of a group. The master calls it when it adds a group, which mustn't
+// inherit the agents of an earlier group with the same name.
 func (t *Table) ForgetGroup(ctx context.Context, name string) {
 	t.change(ctx, func(changes ledger.Records) {
 		for key, value := range t.blocks {
@@ -193,12 +194,12 @@ const (
 	Master Source = iota
 	// Worker wins only with a newer record.
 	Worker
-	// RestrictedWorker may only add agents, and only while the table is less than half full. So it can't
-	// change a record, or push one out.
+	// RestrictedWorker may only add agents, and only while the table is less than half full. So it can neither
+	// change nor evict a record.
 	RestrictedWorker
 )
 
-// Merge adds the records of another node. It fails, and changes nothing, if one is malformed.
+// Merge adds the records of another node. It fails, and changes nothing, if a record is malformed.
 func (t *Table) Merge(ctx context.Context, records ledger.Records, from Source) error {
 	for key, value := range records {
 		if err := checkPeersBlock(key, value); err != nil {
@@ -215,7 +216,8 @@ func (t *Table) Merge(ctx context.Context, records ledger.Records, from Source) 
 			case Worker:
 				changes[key] = ours.merged(theirs)
 			case RestrictedWorker:
-				next := ours.with(theirs.all(), cmp.Or(ours.latest(), min(theirs.latest(), time.Now().Unix())), preferOld)
+				latest := cmp.Or(ours.latest(), min(theirs.latest(), time.Now().Unix()))
+				next := ours.with(theirs.all(), latest, preferOld)
 				room -= sizeOf(next) - sizeOf(ours)
 				if room >= 0 {
 					changes[key] = next
@@ -238,7 +240,7 @@ func checkPeersBlock(key string, value []byte) error {
 	return nil
 }
 
-// change applies the blocks that edit returns in its argument, and saves them.
+// change calls edit to collect the changed blocks. It then applies and saves them.
 func (t *Table) change(ctx context.Context, edit func(changes ledger.Records)) {
 	t.writing.Lock()
 	defer t.writing.Unlock()
@@ -256,7 +258,7 @@ func (t *Table) change(ctx context.Context, edit func(changes ledger.Records)) {
 	t.save(ctx)
 }
 
-// trim makes changes delete the blocks with the oldest removals, until the table fits its bound.
+// trim adds deletions to changes until the table fits its bound. The blocks with the oldest removals go first.
 func (t *Table) trim(changes ledger.Records) {
 	size := t.size
 	for key, value := range changes {

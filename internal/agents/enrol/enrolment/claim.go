@@ -13,8 +13,8 @@ type Claim struct {
 	HasPassword bool
 }
 
-// ParseClaim reads a request line that ParseLine may have refused. ok is false if the line isn't a
-// request, or a field has no end.
+// ParseClaim reads a request line that ParseLine may have refused. ok is false if the line isn't a request, or a
+// field is unterminated.
 func ParseClaim(line []byte) (c Claim, ok bool) {
 	const nameField = "OSSEC A:'"
 	text, _, _ := bytes.Cut(line, []byte{0})

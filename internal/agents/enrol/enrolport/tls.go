@@ -73,7 +73,7 @@ func pool(authorities []*x509.Certificate) *x509.CertPool {
 var errOtherHost = errors.New("the certificate is for another host")
 
 // isAboutClientCertificate reports whether a handshake failed because the client's certificate is
-// missing or invalid. Package tls has no error value for a missing one.
+// missing or invalid. Package tls has no error value for a missing certificate.
 func isAboutClientCertificate(err error) bool {
 	_, isInvalid := errors.AsType[*tls.CertificateVerificationError](err)
 	return isInvalid || errors.Is(err, errOtherHost) || strings.Contains(err.Error(), "didn't provide a certificate")

@@ -71,7 +71,7 @@ type kind struct {
 	patience         time.Duration // attempts within this time are no finding, however many they are
 	isCertain        bool          // one refusal is a finding
 	needsNewIdentity bool          // the machine gets in under a name or id that its refusals didn't show
-	comesInWaves     bool          // it can affect a whole fleet for a moment
+	comesInWaves     bool          // the reason can affect a whole fleet for a moment
 }
 
 const (
@@ -185,8 +185,8 @@ func conditionsOf(listed []*refused, own wazuhversion.Release) (all status.Condi
 	return all
 }
 
-// inOrderOfListing sorts the machines so that strangers can't hide a real one: the addresses take
-// turns, and the machine that has been trying for longer comes first.
+// inOrderOfListing sorts the machines so that strangers can't hide a real machine. The addresses take turns, and
+// the machine that has been trying for longer comes first.
 func inOrderOfListing(list []*refused) []*refused {
 	slices.SortFunc(list, func(a, b *refused) int {
 		return cmp.Or(cmp.Compare(b.span(), a.span()), cmp.Compare(a.Machine.Name, b.Machine.Name), cmp.Compare(a.Machine.Agent, b.Machine.Agent))
@@ -289,8 +289,8 @@ func crowdConditions(crowd []Entry) status.Conditions {
 		"If the machines aren't yours, close the ports for agents and enrolment to their addresses. The nodes' logs have each refusal.")}
 }
 
-// Withhold returns the text of a condition for a user who may not read all agents. The conditions of
-// this package lose their machines, which may belong to any group.
+// Withhold returns the text of a condition for a user who may not read all agents. For this package's conditions
+// it leaves out the machines, which may belong to any group.
 func Withhold(condition, text string) string {
 	names := []string{keyRefused.Name, keyShared.Name, tooNew.Name, crowdRefused.Name}
 	if slices.Contains(names, condition) || strings.HasPrefix(condition, turnedAway.Name) {

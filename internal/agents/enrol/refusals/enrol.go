@@ -48,8 +48,8 @@ func (t *Table) NoteRequest(line []byte, from netip.Addr, refusal *enrolment.Ref
 	t.add(Machine{Reason: a.Reason, Enrols: true, Name: claim.Name, Agent: id}, a)
 }
 
-// reasonOf classifies a refusal. The port's own refusals have only a text, and those that a master
-// sends to a worker have a code. It returns "" for a malformed request.
+// reasonOf classifies a refusal. The port's own refusals have only a text; a master's refusals to a worker have a
+// code. It returns "" for a malformed request.
 func reasonOf(r *enrolment.Refusal, claim enrolment.Claim) Reason {
 	isLike := func(example *enrolment.Refusal) bool { return strings.HasPrefix(r.Text, example.Text) }
 	switch {
@@ -59,7 +59,8 @@ func reasonOf(r *enrolment.Refusal, claim enrolment.Claim) Reason {
 		return AddressInUse
 	case r.Code == enrolment.CodeNoAddress, isLike(enrolment.InvalidAddress("")):
 		return InvalidAddress
-	case r.Code == enrolment.CodeGroups, isLike(enrolment.UnknownGroup("")), isLike(enrolment.InvalidGroup("")), isLike(enrolment.TooManyGroups()):
+	case r.Code == enrolment.CodeGroups, isLike(enrolment.UnknownGroup("")),
+		isLike(enrolment.InvalidGroup("")), isLike(enrolment.TooManyGroups()):
 		return InvalidGroup
 	case isLike(enrolment.InvalidName("")):
 		return InvalidName

@@ -24,8 +24,8 @@ const (
 	manyTries = 8
 	fewTries  = 3
 	longSpan  = time.Minute
-	// burstSpan is the span below which attempts are one burst. It is listed that much later, unless
-	// it is part of a crowd.
+	// burstSpan is the span below which attempts are one burst. A machine with only a burst is listed burstSpan
+	// after its first attempt, unless it is part of a crowd.
 	burstSpan = 5 * time.Second
 	// minQuiet is the shortest silence after which a machine has stopped trying. An agent without a
 	// key pauses for up to a minute.
@@ -40,7 +40,7 @@ const (
 	maxTries = 1 << 24
 )
 
-// Connection is a connection that an agent has.
+// Connection describes an agent's open connection.
 type Connection struct {
 	Place
 	Age time.Duration
@@ -64,15 +64,14 @@ type Judge struct {
 // refused is a machine, as all nodes together see it.
 type refused struct {
 	Entry
-	isListed bool
-	// isSettled means that the machine seems to have got in after the attempt that is settledIdle old.
-	isSettled    bool
-	settledIdle  time.Duration
-	hasNeighbour bool // other machines enrol from its address
+	isListed     bool
+	isSettled    bool          // the machine seems to have got in since its last attempt
+	settledIdle  time.Duration // the age of that attempt
+	hasNeighbour bool          // other machines enrol from its address
 }
 
-// Update takes over the reports of the nodes that have answered, by their names. A listed machine
-// stays although its node has restarted or is away.
+// Update merges the reports of the nodes that have answered, keyed by node name. A listed machine stays listed
+// even if its node has restarted or is away.
 func (j *Judge) Update(now time.Time, reports map[string]Report) {
 	entries := map[Machine]*Entry{}
 	j.rest, j.enrolments = nil, nil
@@ -120,7 +119,7 @@ func (j *Judge) Update(now time.Time, reports map[string]Report) {
 // Reset forgets all machines.
 func (j *Judge) Reset() { j.cases = nil }
 
-// validEntries returns the entries of a node's report that a Table can have made, within its bounds.
+// validEntries returns the plausible entries of a node's report, cut to the bounds of a Table.
 func (r Report) validEntries(node string) (valid []Entry) {
 	counts := map[Reason]int{}
 	for _, e := range r.Entries {
@@ -204,7 +203,8 @@ func (j *Judge) Conditions(ctx context.Context, connections map[agent.ID][]Conne
 
 	crowd := crowdOf(others, j.rest)
 	for _, c := range others {
-		if crowd == nil && c.Tries >= manyTries && c.Age >= burstSpan && kinds[c.Machine.Reason].patience == 0 {
+		isDueBurst := c.Tries >= manyTries && c.Age >= burstSpan && kinds[c.Machine.Reason].patience == 0
+		if crowd == nil && isDueBurst {
 			listed = append(listed, c)
 		}
 	}
@@ -219,7 +219,7 @@ func (j *Judge) Conditions(ctx context.Context, connections map[agent.ID][]Conne
 	return append(conditionsOf(listed, j.Release.Get()), crowdConditions(crowd)...)
 }
 
-// list marks a machine as listed, and logs that once. A condition names only a few machines.
+// list marks a machine as listed. It also logs the machine once, because a condition names only a few machines.
 func (j *Judge) list(c *refused) {
 	if !c.isListed && c.Machine.Reason != TooNew { // the table logs that reason
 		logging.OrDiscard(j.Log).Warn("A machine is refused, so nobody watches it; 'testudo doctor' has the remedy.",
@@ -236,15 +236,16 @@ func (e *Entry) isTrying() bool {
 	return e.Idle < min(max(4*e.pause(), minQuiet), memory)
 }
 
-// hasGotIn reports whether the machine is settled. A listed one must also have missed its next attempt,
-// because the evidence may be another machine's.
+// hasGotIn reports whether the machine is no longer refused. A listed machine must also have missed its next
+// attempt, because the connection or enrolment that settled it may be another machine's.
 func (c *refused) hasGotIn() bool { return c.isSettled && (!c.isListed || c.Idle > 2*c.pause()) }
 
 // isPersistent reports whether the machine has tried often and long enough to be listed.
 func (e *Entry) isPersistent() bool {
 	k := kinds[e.Machine.Reason]
 	isFrequent := e.Tries >= manyTries && e.span() >= max(burstSpan, k.patience)
-	return k.isCertain || isFrequent || e.Tries >= fewTries && e.span() > longSpan
+	isLasting := e.Tries >= fewTries && e.span() > longSpan
+	return k.isCertain || isFrequent || isLasting
 }
 
 // isOutdated reports whether the machine has got a key, or the cause of its refusals is gone.
@@ -267,14 +268,18 @@ func (j *Judge) isOutdated(c *refused) bool {
 func (j *Judge) settle(c *refused, connections map[agent.ID][]Connection) {
 	c.isSettled = c.isSettled && c.Idle > c.settledIdle-ageSlack
 	isOwn := func(a netip.Addr) bool { return slices.Contains(c.Addresses, a) }
-	hasConnected := slices.ContainsFunc(connections[c.Machine.Agent], func(k Connection) bool { return k.Age < c.Idle && isOwn(k.Address) })
+	hasConnected := slices.ContainsFunc(connections[c.Machine.Agent], func(k Connection) bool {
+		return k.Age < c.Idle && isOwn(k.Address)
+	})
 	if hasConnected && !c.Machine.Enrols {
 		c.isSettled, c.settledIdle = true, c.Idle
 	}
 
 	// Behind a load balancer or NAT, an enrolment from the same address says nothing.
 	c.hasNeighbour = c.hasNeighbour || isOwn(c.Holder.Address)
-	hasEnrolled := slices.ContainsFunc(j.enrolments, func(e Enrolment) bool { return e.Age < c.Idle+ageSlack && isOwn(e.Address) })
+	hasEnrolled := slices.ContainsFunc(j.enrolments, func(e Enrolment) bool {
+		return e.Age < c.Idle+ageSlack && isOwn(e.Address)
+	})
 	if hasEnrolled && kinds[c.Machine.Reason].needsNewIdentity && !c.hasNeighbour {
 		c.isSettled, c.settledIdle = true, c.Idle
 		c.hasNeighbour = c.isListed || c.isPersistent() // if it tries again, the enrolment was another machine's
@@ -292,8 +297,8 @@ func (j *Judge) isAboutToGetIn(ctx context.Context, c *refused, connections map[
 	return false
 }
 
-// crowdOf returns the entries that make up a crowd, or nil if there is none. If a reason also affects
-// a whole fleet for a moment, its entries count only once the refusals have gone on for longSpan.
+// crowdOf returns the entries that make up a crowd, or nil if there is no crowd. If a reason can affect a whole
+// fleet for a moment, its entries count only once the refusals have gone on for longSpan.
 func crowdOf(others []*refused, rest []Entry) []Entry {
 	all := slices.Clone(rest)
 	for _, c := range others {

@@ -2,7 +2,8 @@
 // and again (docs/reference/refused-machines.md). Each node counts its refusals in a Table. A Judge
 // adds up the tables of all nodes, and words the health conditions.
 //
-// Nothing is stored, because a refused machine keeps trying. Times travel as ages, so no clock matters.
+// Nothing is stored, because a refused machine keeps trying. Nodes exchange durations instead of
+// timestamps, so a wrong clock does no harm.
 package refusals
 
 import (
@@ -69,7 +70,7 @@ type Place struct {
 	Address netip.Addr `json:"address"`
 }
 
-// Obstacle describes what keeps a machine out. Each reason uses some of its fields.
+// Obstacle holds the details of a refusal. Each reason uses only some of the fields.
 type Obstacle struct {
 	Detail string   `json:"detail,omitempty"` // such as the version or the groups; a peer's text
 	Owner  agent.ID `json:"owner,omitempty"`  // the agent that has the name or the address
@@ -83,14 +84,15 @@ type Entry struct {
 	Addresses []netip.Addr `json:"addresses"` // the latest first
 	// FormerName is the name of a removed agent, if it had been connected to the node.
 	FormerName string `json:"former_name,omitempty"`
-	// IsRest means that the entry counts all machines for which the table had no room. Machine is the last one.
+	// IsRest marks the overflow entry, which counts all machines for which the table had no room. Machine is then
+	// the latest of them.
 	IsRest bool `json:"rest,omitempty"`
 
 	Tries int           `json:"tries"`
 	Age   time.Duration `json:"age"`  // since the first attempt
 	Idle  time.Duration `json:"idle"` // since the last attempt
 
-	nodes []string // that have refused the machine; set by a Judge
+	nodes []string // the nodes that have refused the machine; set by a Judge
 }
 
 // span returns for how long the machine has been trying.

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// waitingSlots is the size of Table.waiting, which then takes 1.5 MiB. A machine's count there
-	// survives a minute with 1,000 new names a second four times out of ten.
+	// waitingSlots is the size of Table.waiting, which then takes 1.5 MiB. With 1,000 new names a second, a
+	// machine's slot has a 40% chance of surviving a minute.
 	waitingSlots = 1 << 16
 	// datagramGap is the shortest time between two attempts over UDP. An agent doesn't notice that
 	// its datagrams are refused, and goes on sending events.
@@ -52,8 +52,8 @@ type Table struct {
 	mu       sync.Mutex
 	machines map[Reason]map[Machine]*record
 	rest     map[Reason]*record // see Entry.IsRest
-	// waiting counts the machines for which there is no room, by hash. A machine that keeps trying
-	// can thus take the place of a stranger. It is nil while there is room.
+	// waiting counts the attempts of the machines for which there is no room, by hash. A machine that keeps trying
+	// can thus take the place of a stranger. The slice is nil while there is room.
 	waiting    []slot
 	enrolments map[netip.Addr]time.Duration
 	removed    []removal // the latest last
@@ -179,8 +179,8 @@ func (t *Table) recordOf(m Machine, from netip.Addr, now time.Duration) *record 
 	return t.rest[m.Reason]
 }
 
-// displaced returns the record of a full list whose place a newcomer gets, or nil. The address with
-// the most machines gives way first, and there the machine that has been trying for the shortest time.
+// displaced returns the record to evict from a full list for a newcomer, or nil. It picks the address with the
+// most machines, and among these the machine that has been trying for the shortest time.
 func displaced(list map[Machine]*record, newcomer count, from netip.Addr, now time.Duration) (victim *record) {
 	if newcomer.tries < 2 {
 		return nil
@@ -190,8 +190,11 @@ func displaced(list map[Machine]*record, newcomer count, from netip.Addr, now ti
 		shares[r.addresses[0]]++
 	}
 	shareOf := func(r *record) int { return shares[r.addresses[0]] }
+	goesBefore := func(a, b *record) bool {
+		return cmp.Or(cmp.Compare(shareOf(b), shareOf(a)), cmp.Compare(a.persistence(now), b.persistence(now))) < 0
+	}
 	for _, r := range list {
-		if victim == nil || cmp.Or(cmp.Compare(shareOf(victim), shareOf(r)), cmp.Compare(r.persistence(now), victim.persistence(now))) < 0 {
+		if victim == nil || goesBefore(r, victim) {
 			victim = r
 		}
 	}
@@ -201,7 +204,8 @@ func displaced(list map[Machine]*record, newcomer count, from netip.Addr, now ti
 	return nil
 }
 
-// slotOf returns a machine's slot in t.waiting, and the hash that the slot has if it is the machine's.
+// slotOf returns a machine's slot in t.waiting, and the machine's hash. A slot with a different hash belongs to
+// another machine.
 func (t *Table) slotOf(m Machine) (*slot, uint32) {
 	if t.waiting == nil {
 		t.waiting = make([]slot, waitingSlots)
@@ -229,7 +233,8 @@ func (t *Table) NoteRemoved(id agent.ID, name string) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.removed = append(t.removed[max(0, len(t.removed)+1-maxRemoved):], removal{id, clip(name)})
+	excess := max(0, len(t.removed)+1-maxRemoved)
+	t.removed = append(t.removed[excess:], removal{id, clip(name)})
 }
 
 func (t *Table) formerName(id agent.ID) string {
@@ -254,7 +259,7 @@ func (t *Table) NoteEnrolled(from netip.Addr) {
 	}
 }
 
-// Report returns the table's content, and drops what is outdated.
+// Report drops the outdated records, and returns the table's content.
 func (t *Table) Report() (report Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

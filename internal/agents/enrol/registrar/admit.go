@@ -272,7 +272,8 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	existing, err := m.state(ctx, old)
 	if h != nil {
 		switch {
-		case err == nil && existing.Known && m.wouldEndWatch(old, w): // so it isn't the same request again
+		case err == nil && existing.Known && m.wouldEndWatch(old, w):
+			// The candidate asks for other groups than old has, so it isn't old retrying.
 		case err != nil && m.rows.insertPending(old), err == nil && !connected(existing):
 			return verdict{replace: true}
 		case err == nil:
@@ -288,22 +289,27 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	m.stateFailures.Recovered(m.log, "Agent states can be read from the agent database again.")
 	existing.KeyHash = hash
 	now := time.Now()
-	replace, why := w.force.Decide(m.withTrustedTimes(m.sinceTakeover(old, existing), now), w.hash, now.Unix())
+	existing = m.withTrustedTimes(m.sinceTakeover(old, existing), now)
+	replace, why := w.force.Decide(existing, w.hash, now.Unix())
 	if replace && m.wouldEndWatch(old, w) {
 		return verdict{why: "it is watched, and the new agent asks only for ephemeral groups; remove it yourself if that is right"}
 	}
 	return verdict{replace: replace, why: why}
 }
 
-// wouldEndWatch reports whether an agent asks to replace a watched one, and to be ephemeral. An intruder
-// could so make a host disappear without an alert.
+// wouldEndWatch reports whether the candidate would replace a watched agent with an ephemeral agent. An intruder
+// could use that to make a host disappear without an alert.
 func (m *Master) wouldEndWatch(old keystore.Entry, w candidate) bool {
-	isOwnWish := w.fromPort || w.fromWorker
-	return isOwnWish && m.cfg.IsEphemeral != nil && groups.ExpiryOf(m.cfg.Home, w.groups...) > 0 && !m.cfg.IsEphemeral(numericID(old))
+	isSelfEnrolment := w.fromPort || w.fromWorker
+	if !isSelfEnrolment || m.cfg.IsEphemeral == nil {
+		return false
+	}
+	asksToBeEphemeral := groups.ExpiryOf(m.cfg.Home, w.groups...) > 0
+	return asksToBeEphemeral && !m.cfg.IsEphemeral(numericID(old))
 }
 
-// withTrustedTimes corrects an agent's times, so that a wrong clock neither gets it replaced early nor
-// protects it until that clock's date.
+// withTrustedTimes corrects an agent's timestamps for a wrong clock. A timestamp that is too old would get the
+// agent replaced early, and a timestamp in the future would protect the agent until that date.
 func (m *Master) withTrustedTimes(e enrolment.Existing, now time.Time) enrolment.Existing {
 	for _, stamp := range []*int64{&e.DisconnectedAt, &e.AddedAt} {
 		if *stamp > 0 {

@@ -58,7 +58,7 @@ type MasterConfig struct {
 	Metrics       *status.Registry
 	Health        *status.Board
 
-	// IsEphemeral accepts the agents whose silence raises no alert. It may be nil.
+	// IsEphemeral reports whether an agent may fall silent without an alert. It may be nil.
 	IsEphemeral func(agent.ID) bool
 
 	// Changed gets the changes that arrive through the port or a worker. The clients of the local

@@ -84,7 +84,7 @@ type Events interface {
 
 // Config configures a Handler. The Sender is set separately, with Attach.
 type Config struct {
-	// IsEphemeral accepts the agents that stop without an event. It may be nil.
+	// IsEphemeral reports whether an agent's shutdown raises no event. It may be nil.
 	IsEphemeral func(agent.ID) bool
 
 	Store  Store

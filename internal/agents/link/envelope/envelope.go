@@ -90,10 +90,10 @@ func SplitID(wire []byte) (id, sealed []byte, err error) {
 	return id, sealed, nil
 }
 
-// IsSealed reports whether a message without its id prefix has a cipher's mark and whole blocks. It
-// tells an agent with an unknown key from garbage.
+// IsSealed reports whether a message without its id prefix has a cipher prefix and whole cipher blocks. That
+// distinguishes the message of an agent with an unknown key from garbage.
 func IsSealed(sealed []byte) bool {
-	const smallestBlock = 8 // Blowfish's; that of AES is twice as large
+	const smallestBlock = 8 // Blowfish's; an AES block has 16 bytes
 	_, encrypted, err := splitMark(sealed)
 	return err == nil && len(encrypted) > 0 && len(encrypted)%smallestBlock == 0
 }

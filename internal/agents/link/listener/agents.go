@@ -84,11 +84,13 @@ type link struct {
 	registration *registration // the agent's client.keys entry when the link was created
 	handshake    handshake
 
-	number    uint64 // see Link
+	// The next four fields are described at Link.
+	number    uint64
 	first     uint64
 	began     time.Time
 	isResumed bool
-	rival     *rival // guarded by agentState.linkMu
+
+	rival *rival // guarded by agentState.linkMu
 }
 
 // agentState is the listener's in-memory state of one agent. It survives a change of
@@ -105,8 +107,8 @@ type agentState struct {
 	stayHeard    atomic.Int64          // in Unix milliseconds
 	visit        atomic.Pointer[visit] // nil until the first control message
 
-	linkMu        sync.Mutex // serialises changes of link, and guards farRival
-	farRival      *rival     // nil unless a connection was refused because of a link at another node
+	linkMu        sync.Mutex // serialises changes of link, and guards remoteRival
+	remoteRival   *rival     // nil unless a connection was refused because of a link at another node
 	controlMu     sync.Mutex // serialises calls of Handler.Control
 	counterMu     sync.Mutex // guards counter
 	counter       envelope.Counter

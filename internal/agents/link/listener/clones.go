@@ -11,30 +11,29 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// This file tells two machines with one key from an agent that reconnects, and shows the agents'
-// links to the cluster, which does the same across nodes (docs/internals/refusals.md#clones).
+// This file distinguishes two machines with one key from an agent that reconnects
+// (docs/internals/refusals.md#clones).
 
 const (
 	// lateTime is how long an agent's old connection may deliver messages after the agent has left it.
 	lateTime = 30 * time.Second
 	// rivalMemory is how long a link remembers a refused connection.
 	rivalMemory = 5 * time.Minute
-	// maxRecent is the size of Listener.recent.
-	maxRecent = 1024
 )
 
-// Cluster finds an agent's connection at the other nodes. In doubt, it finds none.
+// Cluster finds an agent's connection at another node, the holder of its key. If in doubt, it reports no holder.
 type Cluster interface {
-	// HolderOfSharedKey finds it if a second machine is known to use the key. It blocks only if mayWait is set.
+	// HolderOfSharedKey finds the holder only if a second machine is known to use the key. It blocks only if
+	// mayWait is set.
 	HolderOfSharedKey(ctx context.Context, id agent.ID, from netip.Addr, mayWait bool) (_ refusals.Place, exists bool)
-	// Holder finds it for any agent, and may block briefly. Under load it looks only for suspects.
+	// Holder finds the holder of any key, and may block briefly. Under load it looks only if isSuspect is set.
 	Holder(ctx context.Context, id agent.ID, isSuspect bool) (_ Holder, exists bool)
 }
 
-// IsOtherMachine reports whether a message on an earlier connection comes from another machine than a
-// later connection with the same key. number is that of the message, laterFirst that of the later
-// connection's first one, and overlap how long both have existed. An agent numbers its messages in
-// order, so its late messages have lower numbers.
+// IsOtherMachine reports whether two connections with the same key belong to different machines. number is the
+// number of a message on the earlier connection, and laterFirst the number of the later connection's first
+// message. overlap is how long both connections have existed. An agent numbers its messages in order, so its
+// delayed messages have lower numbers.
 func IsOtherMachine(number, laterFirst uint64, overlap time.Duration) bool {
 	return number >= laterFirst || overlap > lateTime
 }
@@ -50,8 +49,9 @@ type rival struct {
 
 func (r *rival) isRecent() bool { return r != nil && time.Since(r.last) <= rivalMemory }
 
-// inUse returns the refusal of a sender whose key has a link at this node. The refusal names a holder
-// only if that has spoken since an earlier refusal. Otherwise the link may be the sender's own, half-open one.
+// inUse returns the refusal of a sender whose key has a link at this node. The refusal names a holder only if the
+// link has carried a message since an earlier refusal. Otherwise the link may be the sender's own half-open
+// connection.
 func (l *Listener) inUse(s *sender, number uint64) refusal {
 	a, now := s.agent, time.Now()
 	a.linkMu.Lock()
@@ -71,7 +71,10 @@ func (l *Listener) inUse(s *sender, number uint64) refusal {
 }
 
 func keyInUse(id string, holder refusals.Place) refusal {
-	return refusal{reason: InUse, agent: id, holder: holder, level: slog.LevelWarn, text: fmt.Sprintf("Agent key already in use: agent ID '%s'", id)}
+	return refusal{
+		reason: InUse, agent: id, holder: holder, level: slog.LevelWarn,
+		text: fmt.Sprintf("Agent key already in use: agent ID '%s'", id),
+	}
 }
 
 // Holder is an agent's live connection at another node.
@@ -83,7 +86,8 @@ type Holder struct {
 // checkElsewhere refuses the first message of a connection, or of a new source of datagrams, if another
 // machine uses its key at another node. c is nil for UDP.
 func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, number uint64) error {
-	if l.c.Cluster == nil || c != nil && (c.agent.Load() != nil || c.isResuming) {
+	isEstablished := c != nil && (c.agent.Load() != nil || c.isResuming)
+	if l.c.Cluster == nil || isEstablished {
 		return nil
 	}
 	if k := a.link.Load(); k != nil && k.isFrom(c, from) {
@@ -95,35 +99,36 @@ func (l *Listener) checkElsewhere(a *agentState, c *conn, from netip.AddrPort, n
 	if c == nil {
 		return nil
 	}
-	holder, exists := l.c.Cluster.Holder(l.life, a.number(), a.hasFarRival())
+	holder, exists := l.c.Cluster.Holder(l.life, a.number(), a.hasRemoteRival())
 	if !exists || c.isClosedByPeer() { // an attempt that the agent has abandoned has an old number
 		return nil
 	}
 	return a.checkHolder(holder, from.Addr(), number)
 }
 
-// hasFarRival reports whether a link at another node has lately kept a connection out.
-func (a *agentState) hasFarRival() bool {
+// hasRemoteRival reports whether a link at another node has lately kept a connection out.
+func (a *agentState) hasRemoteRival() bool {
 	a.linkMu.Lock()
 	defer a.linkMu.Unlock()
-	return a.farRival.isRecent()
+	return a.remoteRival.isRecent()
 }
 
-// checkHolder refuses a connection unless the agent has moved from holder. An agent that moves goes on
-// counting, whereas a clone begins where it was copied. As in inUse, the refusal names the holder only if
-// that has spoken since an earlier one: a crash may have reset the agent's counter.
+// checkHolder refuses a connection unless the agent has moved here from holder. An agent that moves continues its
+// message counter, whereas a clone starts from the value at which it was copied. A crash may also reset the
+// counter. So, as in inUse, the refusal names the holder only if the holder has sent a message since an earlier
+// refusal.
 func (a *agentState) checkHolder(holder Holder, from netip.Addr, number uint64) error {
 	a.linkMu.Lock()
 	defer a.linkMu.Unlock()
-	r := a.farRival
+	r := a.remoteRival
 	isProven := r.isRecent() && holder.Last != r.holderLast
-	isKnownClone := isProven && from == r.address // its attempts count too, so it may overtake the holder
+	isKnownClone := isProven && from == r.address // each attempt raises its counter, which may pass the holder's
 	if number > holder.Last && !isKnownClone {
 		return nil
 	}
 	if !r.isRecent() {
 		r = &rival{holderLast: holder.Last, address: from}
-		a.farRival = r
+		a.remoteRival = r
 	}
 	r.last = time.Now()
 	if !isProven {
@@ -136,103 +141,6 @@ func (a *agentState) checkHolder(holder Holder, from netip.Addr, number uint64) 
 func (a *agentState) number() agent.ID {
 	id, _ := agent.ParseID(a.id)
 	return id
-}
-
-// storeLink numbers a new link, and makes it the agent's current one. The caller holds a.linkMu.
-func (l *Listener) storeLink(a *agentState, k *link) {
-	k.isResumed = k.conn != nil && k.conn.isResuming
-	if k.isResumed {
-		k.began = k.began.Add(-k.conn.resumedAge)
-	}
-	l.linksMu.Lock()
-	defer l.linksMu.Unlock()
-	l.links++
-	l.recent[l.links%maxRecent] = a
-	k.number = l.links
-	a.link.Store(k)
-}
-
-// Link describes an agent's current connection, or its source of datagrams.
-type Link struct {
-	Agent   agent.ID      `json:"agent"`
-	Number  uint64        `json:"number"` // counts the listener's links
-	Address netip.Addr    `json:"address"`
-	Age     time.Duration `json:"age"`
-	First   uint64        `json:"first"` // envelope.Counter.Number of its first message
-	Last    uint64        `json:"last"`  // the same, of its latest message
-	IsUDP   bool          `json:"udp,omitempty"`
-	// IsResumed means that the link has outlasted a restart of the node, whose duration Age lacks.
-	IsResumed bool `json:"resumed,omitempty"`
-	// IsLive means that nothing suggests that the agent has left. At this node, a second machine
-	// couldn't replace such a TCP connection.
-	IsLive bool `json:"live,omitempty"`
-}
-
-// Link returns the link of an agent, if it has one.
-func (l *Listener) Link(id agent.ID) (_ Link, exists bool) {
-	a, k := l.linkOf(id)
-	if k == nil {
-		return Link{}, false
-	}
-	return Link{
-		Agent: id, Number: k.number, Address: k.remote.Addr(), Age: time.Since(k.began),
-		First: k.first, Last: a.stayLast.Load(), IsUDP: k.conn == nil, IsResumed: k.isResumed, IsLive: l.isLive(a, k),
-	}, true
-}
-
-// linkOf returns an agent's state and its link. The link is nil if it has ended.
-func (l *Listener) linkOf(id agent.ID) (*agentState, *link) {
-	key, _ := l.keys.table.Text().Key(id)
-	l.keys.mu.RLock()
-	a := l.keys.agents[key.Text] // byID would keep a state for each agent of the cluster
-	l.keys.mu.RUnlock()
-	if a == nil {
-		return nil, nil
-	}
-	if k := a.link.Load(); k != nil && k.isOpen(a) {
-		return a, k
-	}
-	return a, nil
-}
-
-func (k *link) isOpen(a *agentState) bool {
-	if k.conn == nil {
-		return time.Since(a.lastHeard()) < datagramStay
-	}
-	return !k.conn.hasEnded()
-}
-
-func (l *Listener) isLive(a *agentState, k *link) bool {
-	c := k.conn
-	if c == nil {
-		return true
-	}
-	isSilent := l.c.OvertakeAfter > 0 && time.Since(a.lastHeard()) > l.c.OvertakeAfter
-	isLeaving := c.replaced.Load() || c.sealed.Load() || c.isClosedByPeer()
-	return !isSilent && !isLeaving && !c.throttled.Load() && !k.isOutdated(a)
-}
-
-// LinkedSince returns the agents whose links have a higher Link.Number than the given one, and the
-// highest number so far. It looks at all agents only if there are more than maxRecent such links.
-func (l *Listener) LinkedSince(number uint64) (ids []agent.ID, newest uint64) {
-	agents := map[*agentState]bool{}
-	l.linksMu.Lock()
-	newest = l.links
-	areRecent := newest-number <= maxRecent
-	for n := number + 1; areRecent && n <= newest; n++ {
-		agents[l.recent[n%maxRecent]] = true
-	}
-	l.linksMu.Unlock()
-	if !areRecent {
-		l.keys.each(func(a *agentState, _ *registration) { agents[a] = true })
-	}
-
-	for a := range agents {
-		if k := a.link.Load(); k != nil && k.number > number && k.isOpen(a) {
-			ids = append(ids, a.number())
-		}
-	}
-	return ids, newest
 }
 
 // Evict closes a link whose key another machine uses, as if its first message had been refused. It does
@@ -248,5 +156,7 @@ func (l *Listener) Evict(id agent.ID, number uint64, holder refusals.Place) {
 		a.link.CompareAndSwap(k, nil)
 	}
 	l.refuse(keyInUse(a.id, holder), k.remote, 0)
-	l.c.Refusals.Note(refusals.Attempt{Reason: refusals.KeyInUse, Agent: id, From: k.remote.Addr(), Obstacle: refusals.Obstacle{Holder: holder}})
+	l.c.Refusals.Note(refusals.Attempt{
+		Reason: refusals.KeyInUse, Agent: id, From: k.remote.Addr(), Obstacle: refusals.Obstacle{Holder: holder},
+	})
 }

@@ -163,7 +163,8 @@ func (n *counters) save(name string, c envelope.Counter) {
 		if err == nil {
 			err = f.Truncate(int64(len(text)))
 		}
-		if err == nil && name == senderCounter { // if a power failure took it back, agents would refuse our messages
+		// If a power cut rolled this counter back, agents would refuse our messages.
+		if err == nil && name == senderCounter {
 			err = f.Sync()
 		}
 		err = errors.Join(err, f.Close())

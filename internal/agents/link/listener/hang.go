@@ -19,14 +19,14 @@ const maxRescued = 64 << 20
 // SetHung sets whether the node's disk hangs. The listener then keeps its agents connected. If it
 // turns them away, it reads their last events into memory, because an agent's kernel drops the
 // unsent part of a closed connection after a few minutes. SetHung doesn't block.
-func (l *Listener) SetHung(is bool) {
-	l.admission.isHung.Store(is)
+func (l *Listener) SetHung(isHung bool) {
+	l.admission.isHung.Store(isHung)
 	wakeup.Notify(l.admission.changed)
 }
 
-// tendStuck does the urgent work of the connections' goroutines. It returns the time until the next
-// call. Only runAdmission calls it.
-func (l *Listener) tendStuck(isOpen bool) time.Duration {
+// serveStuckConns stands in for the connections' stuck goroutines. It sends acks while the port is open, and
+// otherwise rescues the agents' last events. It returns the time until the next call. Only runAdmission calls it.
+func (l *Listener) serveStuckConns(isOpen bool) time.Duration {
 	conns := slices.DeleteFunc(l.connections(), func(c *conn) bool { return c.agent.Load() == nil })
 	if isOpen {
 		l.ackAll(conns)

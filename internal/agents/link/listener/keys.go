@@ -219,7 +219,8 @@ func (t *keyTable) recheck(id string) {
 	}
 	if !t.update(a) {
 		delete(t.agents, id)
-		t.refusals.NoteRemoved(a.number(), a.registration.Swap(nil).name)
+		removed := a.registration.Swap(nil)
+		t.refusals.NoteRemoved(a.number(), removed.name)
 		a.resetCounter()
 	}
 }

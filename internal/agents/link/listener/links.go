@@ -31,7 +31,9 @@ func (l *Listener) claim(a *agentState, c *conn, from netip.AddrPort, now time.T
 		if free {
 			if isControl {
 				a.noteLink(now)
-				l.storeLink(a, &link{conn: c, remote: from, registration: a.registration.Load(), first: m.Counter.Number(), began: now})
+				l.storeLink(a, &link{
+					conn: c, remote: from, registration: a.registration.Load(), first: m.Counter.Number(), began: now,
+				})
 			}
 			if c != nil {
 				c.previous = former

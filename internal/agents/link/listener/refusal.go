@@ -90,15 +90,22 @@ var machineReasons = [reasons]refusals.Reason{
 // noteAttempt passes a refused message to Config.Refusals, unless it is garbage or its sender may be
 // an agent that works.
 func (l *Listener) noteAttempt(err error, wire []byte, from netip.Addr, isUDP bool) {
-	r, _ := errors.AsType[refusal](err)
-	sent, sealed, _ := envelope.SplitID(wire)
+	r, _ := errors.AsType[refusal](err)       // any other error has no entry in machineReasons
+	sent, sealed, _ := envelope.SplitID(wire) // a malformed message fails IsSealed
 	text := cmp.Or(r.agent, string(sent))
 	id, invalid := agent.ParseID(text)
-	switch {
-	case machineReasons[r.reason] == "", !envelope.IsSealed(sealed), text != "" && invalid != nil:
-	case r.reason == InUse && !r.holder.Address.IsValid():
-	case r.reason == Repeated && isUDP && time.Since(l.Stay(text).Heard) < datagramStay: // networks repeat and reorder datagrams
-	default:
-		l.c.Refusals.Note(refusals.Attempt{Reason: machineReasons[r.reason], Agent: id, From: from, IsUDP: isUDP, Obstacle: refusals.Obstacle{Holder: r.holder}})
+	reason := machineReasons[r.reason]
+	isGarbage := !envelope.IsSealed(sealed) || text != "" && invalid != nil
+	if reason == "" || isGarbage {
+		return
 	}
+	if r.reason == InUse && !r.holder.Address.IsValid() {
+		return // the other connection may be the sender's own
+	}
+	if r.reason == Repeated && isUDP && time.Since(l.Stay(text).Heard) < datagramStay {
+		return // networks repeat and reorder datagrams
+	}
+	l.c.Refusals.Note(refusals.Attempt{
+		Reason: reason, Agent: id, From: from, IsUDP: isUDP, Obstacle: refusals.Obstacle{Holder: r.holder},
+	})
 }

@@ -60,9 +60,9 @@ type Listener struct {
 
 	cannotReopen atomic.Bool // another program has taken the closed TCP port
 
-	linksMu sync.Mutex
-	links   uint64                 // number of the latest link
-	recent  [maxRecent]*agentState // the agents of the latest links, by their numbers
+	linksMu        sync.Mutex
+	lastLinkNumber uint64
+	recent         [maxRecent]*agentState // the agents of the latest links, by their numbers
 }
 
 // withDefaults returns c with defaults for its zero fields.

@@ -211,7 +211,7 @@ func (l *Listener) runAdmission(ctx context.Context) {
 			}
 		}
 		if l.admission.isHung.Load() {
-			again = time.After(l.tendStuck(isOpen))
+			again = time.After(l.serveStuckConns(isOpen))
 		}
 		if l.dismissNext(dismissBatch) {
 			again = time.After(dismissInterval)

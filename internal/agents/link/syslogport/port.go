@@ -41,7 +41,7 @@ var messagesLost = status.Declaration{
 	Title:    "Syslog messages were lost",
 }
 
-// portClosed means that another program took that syslog port while the node's disk hung.
+// portClosed means that another program took a syslog port while the node's disk hung.
 var portClosed = status.Declaration{
 	Name:     "syslog-port-closed:",
 	Subject:  "ADDRESS",
@@ -73,8 +73,8 @@ type Config struct {
 	QueueSize   int                 // maximum number of queued UDP messages; default 131,072
 	StopTimeout time.Duration       // how long Run waits for the analysis engine at shutdown; default 5 s
 
-	// Suspended is asked once a second, and may be nil. A suspended TCP port is closed, and its
-	// connections aren't read. With sendsAway, it also asks their devices to leave.
+	// Suspended is polled once a second, and may be nil. A suspended TCP port is closed, and its connections
+	// aren't read. With sendsAway, the port also half-closes them, so that the devices leave.
 	Suspended func() (isSuspended, sendsAway bool)
 
 	Health *status.Board // may be nil

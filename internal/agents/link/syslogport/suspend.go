@@ -10,7 +10,7 @@ import (
 
 // This file closes a TCP port while the node can't store messages.
 
-// suspension holds up the connections of a closed port.
+// suspension blocks reads on the connections of a closed port.
 type suspension struct {
 	mu      sync.Mutex
 	resumed chan struct{} // nil while the port is open
@@ -26,7 +26,7 @@ func (s *suspension) wait(ctx context.Context) {
 	}
 }
 
-// set reports whether it has changed anything.
+// set turns the suspension on or off, and reports whether that is a change.
 func (s *suspension) set(isOn bool) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -48,12 +48,13 @@ func (p *Port) followSuspension(ctx context.Context) {
 		return
 	}
 	isSuspended, sendsAway := p.c.Suspended()
-	if p.suspension.set(isSuspended) && isSuspended {
+	hasChanged := p.suspension.set(isSuspended)
+	if hasChanged && isSuspended {
 		p.stopAccepting()
 	}
 	switch {
 	case sendsAway:
-		// A device that checks its connection goes to another node. Any other can go on sending.
+		// A device that checks its connection goes to another node. Other devices can go on sending.
 		for _, conn := range p.conns.All() {
 			_ = conn.tcp.CloseWrite() // it fails only if the device has gone
 		}

@@ -182,9 +182,11 @@ func (p *Port) serve(ctx context.Context, conn *connection) {
 	p.conns.MarkBusy(conn)
 	out := appendOrigin(nil, from)
 	origin := len(out)
-	conn.pace = func() { // when the port stops, the rest is read without waiting
+	conn.pace = func() {
 		p.suspension.wait(ctx)
 		if p.spool != nil {
+			// Pace fails only if the port stops or the spool is closed. The rest is then read without
+			// waiting, and submit counts each message that the spool rejects.
 			_ = p.spool.Pace(ctx, out)
 		}
 	}
