@@ -56,8 +56,8 @@ type base struct {
 	restarts  *restart.Restarter
 	checks    *selfcheck.Checker // set by newHealth
 
-	disks        *diskwatch.Watch // set by newDiskWatch
-	diskVerdict  atomic.Pointer[hungdisk.Verdict]
+	disks        *diskwatch.Watch                 // set by newDiskWatch
+	diskVerdict  atomic.Pointer[hungdisk.Verdict] // never nil
 	recheckGuard diskwatch.Guard
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change

@@ -21,7 +21,7 @@ import (
 
 // This file lets an ephemeral worker leave its cluster when it stops.
 
-// masterDepartures builds the master's part in the leaving of ephemeral workers.
+// masterDepartures builds the master's end of the departures of ephemeral workers.
 func (s *roleRunner) masterDepartures(_ context.Context, r *role) (rolePart, error) {
 	m := r.master
 	end := &departure.Master{
@@ -75,8 +75,8 @@ func (n *instance) Leave() {
 	}
 }
 
-// whyUnready is like whyNotReady, but doesn't blame a leaving worker for its closed ports.
-func (n *instance) whyUnready() string {
+// whyNotReadyUnlessLeaving is like whyNotReady, but doesn't blame a leaving worker for its closed ports.
+func (n *instance) whyNotReadyUnlessLeaving() string {
 	if n.departure.IsUnderWay() {
 		return ""
 	}
@@ -151,10 +151,11 @@ func (m *masterRole) revoked() map[string]bool {
 	return revoked
 }
 
-// isFormer returns roster.Sources.IsFormer. It rests on tables that a restore keeps. The record of alerts
-// also knows of the nodes without an identity, and of those whose revocation the register has dropped.
+// isFormer returns roster.Sources.IsFormer. It uses only tables that a restore keeps. The alert coverage
+// also knows the nodes without an identity, and the revoked nodes that the register has dropped.
 func (m *masterRole) isFormer(ctx context.Context) func(name string) bool {
-	revoked, keyUsers := m.revoked(), m.sharedKey.Users()
+	revoked := m.revoked()
+	keyUsers := m.sharedKey.Users()
 	return func(name string) bool {
 		mayConnect := m.authority.HasIssued(name) || slices.Contains(keyUsers, name)
 		return revoked[name] || !mayConnect && m.coverage.HadLeft(ctx, name)

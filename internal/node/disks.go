@@ -47,8 +47,8 @@ func (n *instance) othersTakeAgents() bool {
 	return r.worker.diagnosis.OthersTakeAgents()
 }
 
-// welcomesAgents reports whether another node may send its agents here. If all nodes share the storage,
-// this node's probes are late by the time that another node's disk counts as hung.
+// welcomesAgents reports whether another node may send its agents here. It refuses as soon as a
+// disk probe is late: on shared storage, that happens before another node's disk counts as hung.
 func (n *instance) welcomesAgents() bool {
 	hasPort := n.listen.listener != nil || !n.cfg.Runs(config.ListenerService)
 	return hasPort && !n.disks.IsLate() && n.takesAgents()

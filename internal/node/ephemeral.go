@@ -12,8 +12,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// isEphemeral returns a test for the agents that are only in ephemeral groups, or were at their removal.
-// With an external database, no agent is.
+// isEphemeral returns a function that reports whether all of an agent's groups are ephemeral. A removed
+// agent counts with its last groups. With an external database, no agent is ephemeral.
 func (db *database) isEphemeral(b *base) func(agent.ID) bool {
 	return func(id agent.ID) bool {
 		if db.store == nil {
@@ -27,7 +27,7 @@ func (db *database) isEphemeral(b *base) func(agent.ID) bool {
 	}
 }
 
-// masterEphemeral builds the removal of the agents that have left ephemeral groups.
+// masterEphemeral builds the task that removes the expired agents of ephemeral groups.
 func (s *roleRunner) masterEphemeral(_ context.Context, r *role) (rolePart, error) {
 	if s.db.store == nil {
 		return rolePart{}, nil

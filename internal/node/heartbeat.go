@@ -44,7 +44,8 @@ func (n *instance) whyNoAlerts(ctx context.Context) string {
 			return "it has the problem " + c.Name
 		}
 	}
-	if disk := diskreserve.At(n.path(layout.AlertsDir)); disk.Total > 0 && disk.Room() <= 0 {
+	disk := diskreserve.At(n.path(layout.AlertsDir))
+	if disk.Total > 0 && disk.Room() <= 0 {
 		return "its disk has no room for alerts" // without events, no write has failed yet
 	}
 	if n.analyser() != nil && !n.analyser().IsAnalysing() {

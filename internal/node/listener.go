@@ -39,7 +39,7 @@ type agentListener struct {
 	counts   traffic.Counts
 	drops    *dropwatch.Watcher
 
-	mu        sync.Mutex
+	mu        sync.Mutex // guards the fields below
 	isStalled bool
 	disks     hungdisk.Verdict
 }
@@ -192,6 +192,7 @@ func (s *agentListener) followDisks(v hungdisk.Verdict) {
 	s.admitLocked()
 }
 
+// admitLocked tells the listener whether to keep its agents. The caller holds s.mu.
 func (s *agentListener) admitLocked() {
 	if s.listener == nil {
 		return

@@ -166,7 +166,8 @@ func (s *roleRunner) admitWorkers(ctx context.Context, r *role, exchanges []memb
 		CheckEvery: own.CheckWorkerLastKeepAlive, MaxSilence: own.MaxAllowedTimeWithoutKeepAlive,
 		ProbeTimeout: set.Limits.ProbeTimeout, Log: s.log, Metrics: s.metrics, Descriptors: s.budget,
 	}, exchanges...)
-	m.cluster.Expected = s.files.roster.Expect(ctx, m.member, roster.Sources{Members: s.election.members, Registered: m.registered(lease), IsFormer: m.isFormer(ctx)})
+	sources := roster.Sources{Members: s.election.members, Registered: m.registered(lease), IsFormer: m.isFormer(ctx)}
+	m.cluster.Expected = s.files.roster.Expect(ctx, m.member, sources)
 	if m.listener == nil {
 		if m.listener, err = member.Listen(ctx, net.JoinHostPort(cfg.Cluster.BindAddr, strconv.Itoa(cfg.Cluster.Port))); err != nil {
 			return fmt.Errorf("Could not start master: %w", err) //nolint:staticcheck // a line that people search (docs/reference/log-lines.md)

@@ -75,7 +75,7 @@ type Options struct {
 	// that it accepts besides those in its register.
 	Mounted  mounted.Dirs
 	Standing []*identity.Standing
-	// EphemeralWorkers makes the plain workers of these invitations ephemeral.
+	// EphemeralWorkers makes the plain workers of the Standing invitations ephemeral.
 	EphemeralWorkers bool
 
 	// Downloads fetches lists and agents' packages; nil means http.DefaultTransport.
@@ -344,7 +344,7 @@ func (n *instance) buildOperations(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.add(newHealth(b, roles, n.analysis.events, n.whyUnready, n.isStopWanted))
+	n.add(newHealth(b, roles, n.analysis.events, n.whyNotReadyUnlessLeaving, n.isStopWanted))
 	n.add(newReloads(b, n.services, n.ReloadUnlessHeld))
 	return nil
 }

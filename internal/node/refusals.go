@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// This file connects the refusals of both ports for agents with the node's role.
+// This file passes the refusals at the agents' port and the enrolment port to the node's role.
 
 func newRefusalWatch(b *base) *refusalwatch.Node {
 	return refusalwatch.NewNode(b.cfg.Cluster.NodeName, refusals.NewTable(b.keys, b.releases.presented, b.taskLog("Agents")))
@@ -49,8 +49,10 @@ func (s *roleRunner) isReplaceable(ctx context.Context, id agent.ID, isConnected
 		return false
 	}
 	now := time.Now()
-	if isGone := !isConnected && (old.Status == agent.Active || old.Status == agent.Pending); isGone { // the monitor will notice that
-		old.Status, old.DisconnectedAt = agent.Disconnected, now.Add(s.cfg.Agents.DisconnectionTime).Unix()
+	isGone := !isConnected && (old.Status == agent.Active || old.Status == agent.Pending)
+	if isGone { // anticipate the monitor, which will mark the agent as disconnected
+		old.Status = agent.Disconnected
+		old.DisconnectedAt = now.Add(s.cfg.Agents.DisconnectionTime).Unix()
 	}
 	then := now.Add(within).Unix()
 	force := enrolment.Force(s.current().Auth.Force)

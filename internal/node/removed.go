@@ -16,7 +16,7 @@ func newRemovedAgents(ctx context.Context, b *base) *service {
 	return s
 }
 
-// resolver returns the means to tell whose an alert is.
+// resolver returns a Resolver, which finds the present or removed agent that an alert belongs to.
 func (db *database) resolver(b *base) removedagents.Resolver {
 	r := removedagents.Resolver{Table: b.removed, Keys: b.holders}
 	if db.store != nil {

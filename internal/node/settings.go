@@ -88,7 +88,8 @@ func (s *roleRunner) masterScale(_ context.Context, r *role) (rolePart, error) {
 		Dirs: s.options.Mounted,
 		Absent: func() []member.Departure { // an ephemeral worker that couldn't leave must stay a problem
 			ephemeral := r.master.authority.Ephemerals()
-			return slices.DeleteFunc(r.master.absent(), func(d member.Departure) bool { return ephemeral[d.Name].Name != "" })
+			isEphemeral := func(d member.Departure) bool { return ephemeral[d.Name].Name != "" }
+			return slices.DeleteFunc(r.master.absent(), isEphemeral)
 		},
 		Forget: r.master.diagnosis.ForgetNode,
 		Log:    s.taskLog("Settings"),

@@ -90,7 +90,7 @@ func (s silenceSweeper) sweep(ctx context.Context) (next time.Time, failure erro
 	return next, failure
 }
 
-// redate corrects the silences that a wrong clock has made last too long.
+// redate corrects the expiry of the silences that were made while the clock was ahead.
 func (s silenceSweeper) redate(ctx context.Context) (failure error) {
 	postdated := s.files.Postdated()
 	if len(postdated) == 0 {

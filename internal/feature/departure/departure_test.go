@@ -87,7 +87,7 @@ func TestSteps(t *testing.T) {
 	}
 }
 
-func TestSteps_ARestartIsNone(t *testing.T) {
+func TestSteps_ARestartIsNoDeparture(t *testing.T) {
 	s := newStopping(t)
 	s.Leave(t.Context())
 	if own, _ := s.Identity.Identity(); own.HasLeft || s.isMarked {

@@ -21,13 +21,13 @@ import (
 const (
 	roundInterval = time.Second
 	checkTime     = 30 * time.Second // for the bucket's answers about one worker
-	// maxNotices bounds the obstacles, and the requests to leave, that count in one session.
+	// maxNotices bounds both the obstacles and the requests to leave that the master accepts in one session.
 	maxNotices = 32
 	// dismissTime is how long a worker that has left may keep its session.
 	dismissTime = 5 * time.Second
 )
 
-// rechecks spaces the looks into the bucket for one absent worker.
+// rechecks is the backoff between two checks of the bucket for an absent worker's mark.
 var rechecks = retry.Policy{First: roundInterval, Max: time.Minute}
 
 // Register is the master's register of identities; see authority.Master.
@@ -80,7 +80,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		if err != nil {
 			return nil, err
 		}
-		switch w := m.Register.Ephemerals()[s.Name()]; {
+		w := m.Register.Ephemerals()[s.Name()]
+		switch {
 		case !isJoined || w.Key != peer.Key:
 			n.Obstacle = "the master doesn't know it as an ephemeral worker"
 		case n.Obstacle == "" && requests == maxNotices:
@@ -98,7 +99,8 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 		return n.encode(), err
 	}))
 	return func(ctx context.Context) {
-		_ = m.Register.SetObstacle(ctx, peer.Key, "") // after an error, its next absence shows an old cause
+		// Clear the last session's obstacle. If that fails, the worker's next absence only shows an old cause.
+		_ = m.Register.SetObstacle(ctx, peer.Key, "")
 		if wakeup.Wait(ctx, hasLeft) && lifecycle.Sleep(ctx, dismissTime) {
 			s.Close(errors.New("it has left the cluster"))
 		}
@@ -141,8 +143,8 @@ func (m *Master) revoke(ctx context.Context, w authority.Ephemeral) (obstacle st
 	return "", nil
 }
 
-// Run lets the absent workers leave that have marked the bucket, and forgets those that have left,
-// until ctx ends.
+// Run revokes each absent worker that has a mark in the bucket, and forgets the revoked workers, until
+// ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	for lifecycle.WaitTick(ctx, roundInterval) {
 		err := errors.Join(m.checkAbsent(ctx), m.forgetRevoked(ctx))
@@ -206,7 +208,9 @@ func (m *Master) forgetRevoked(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if !isForgotten && time.Since(left) < 2*dismissTime { // a later session is that of a node with the shared key
+			// After this time, a session under the name belongs to another node, which uses the shared key.
+			mayStillBeConnected := time.Since(left) < 2*dismissTime
+			if !isForgotten && mayStillBeConnected {
 				continue
 			}
 		}

@@ -22,17 +22,18 @@ const (
 	// A step goes on for as long as its backlog shrinks, so only the platform's grace period bounds it.
 	// It gives up after patience without progress.
 	patience = 30 * time.Second
-	// agentPatience is that time for the agents to reach other nodes, and fetchTime is what those
-	// then get to fetch the agents' data. Otherwise they ask the agents for it.
+	// agentPatience replaces patience while the agents move to other nodes.
 	agentPatience = 6 * time.Second
-	fetchTime     = 2 * time.Second
+	// fetchTime is how long the agents' new nodes then have to fetch the agents' data from this node. A node
+	// that is too late asks the agents for the data.
+	fetchTime = 2 * time.Second
 
-	noticeAfter = time.Second      // a step that lasts so long is reported to the master
-	noticeTime  = 2 * time.Second  // the timeout of such a report
-	masterWait  = 10 * time.Second // for the last notice; it covers a failover
+	noticeAfter = time.Second      // the worker reports a step's obstacle after this time
+	noticeTime  = 2 * time.Second  // the timeout of that report
+	masterWait  = 10 * time.Second // the timeout of the request to leave; it covers a failover
 )
 
-// Node has what the Steps need of their node.
+// Node holds the parts of the node that Steps uses.
 type Node struct {
 	Identity *identity.Holder
 	Master   *Worker
@@ -46,8 +47,8 @@ type Node struct {
 	CloseAlerts func() error
 	// MarkLeft writes the mark of alertbucket.MarkLeft, if the node has a bucket.
 	MarkLeft func(context.Context, identity.Fingerprint) error
-	// WatchAgents returns a function that counts which of the agents that are connected now haven't
-	// reached another node.
+	// WatchAgents returns a function that counts the agents that haven't reached another node yet. It
+	// counts only agents that are connected when WatchAgents is called.
 	WatchAgents func() (staying func() int)
 }
 
@@ -56,10 +57,10 @@ type Node struct {
 type Steps struct {
 	Node
 
-	isLeaving atomic.Bool
-	staying   func() int
-	obstacle  string // the first reason why the worker can't leave
-	told      string // the last obstacle that the master has got
+	isLeaving    atomic.Bool
+	staying      func() int
+	obstacle     string // the first reason why the worker can't leave
+	lastReported string // the last obstacle that the master has acknowledged
 }
 
 // Begin makes the coming stop a departure, if the node is an ephemeral worker.
@@ -94,7 +95,7 @@ func (s *Steps) Deliver(ctx context.Context) {
 	if !s.IsUnderWay() {
 		return
 	}
-	if s.Unanalysed() > 0 { // one may have come over the local socket
+	if s.Unanalysed() > 0 { // an event may have arrived on the local socket
 		s.obstacle = "it had events left to analyse"
 	}
 	written := time.Now()
@@ -102,7 +103,8 @@ func (s *Steps) Deliver(ctx context.Context) {
 	s.obstacle = cmp.Or(s.obstacle, obstacle)
 }
 
-// describe returns the size of the destinations' backlogs, which is 0 only if there are none, and names one.
+// describe returns the total size of the destinations' backlogs, which is 0 only if rest is empty. The
+// obstacle names one destination, and prefers a failing one.
 func describe(rest []forward.Unfinished) (size int64, obstacle string) {
 	var named forward.Unfinished
 	for _, u := range rest {
@@ -119,7 +121,8 @@ func describe(rest []forward.Unfinished) (size int64, obstacle string) {
 }
 
 // await waits until a backlog is 0, and returns "". If the backlog stops shrinking, await returns
-// its obstacle. The master gets that meanwhile, in case the process is killed. An empty one isn't sent.
+// the backlog's obstacle. While it waits, it reports the obstacle to the master, in case the process is
+// killed.
 func (s *Steps) await(ctx context.Context, patience time.Duration, backlog func() (size int64, obstacle string)) string {
 	began := time.Now()
 	least, shrunk := int64(math.MaxInt64), began
@@ -140,15 +143,15 @@ func (s *Steps) await(ctx context.Context, patience time.Duration, backlog func(
 	}
 }
 
-// report tells the master of an obstacle, unless it has got that one.
+// report sends an obstacle to the master, unless it is empty or the master already has it.
 func (s *Steps) report(ctx context.Context, obstacle string) {
-	if obstacle == "" || obstacle == s.told {
+	if obstacle == "" || obstacle == s.lastReported {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
-	if _, err := s.Master.tell(ctx, notice{obstacle}); err == nil { // otherwise the master names no cause
-		s.told = obstacle
+	if _, err := s.Master.tell(ctx, notice{obstacle}); err == nil { // a failure only costs the master the cause
+		s.lastReported = obstacle
 	}
 }
 
@@ -179,8 +182,8 @@ func (s *Steps) Leave(ctx context.Context) {
 	}
 }
 
-// finish ends the uploads, and writes both marks. The home's comes first, so that a key with a mark in
-// the bucket never works again.
+// finish ends the uploads, marks the identity as spent, and writes the mark to the bucket. The identity
+// comes first, so that a key with a mark in the bucket never works again.
 func (s *Steps) finish(ctx context.Context) error {
 	if err := s.CloseAlerts(); err != nil {
 		return err
@@ -193,7 +196,7 @@ func (s *Steps) finish(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, masterWait)
 	defer cancel()
 	self, _ := s.Identity.Self()
-	if err := s.MarkLeft(ctx, self.Key); err != nil { // the master may still be told
+	if err := s.MarkLeft(ctx, self.Key); err != nil { // the request to the master may still succeed
 		s.Log.Warn("Can't note in the bucket that this worker has finished.", slog.Any("error", err))
 	}
 	return nil
@@ -208,7 +211,7 @@ func (s *Steps) handOverAgents(ctx context.Context) {
 	}
 }
 
-// ask asks the master to let this worker leave, and waits a moment for a new master.
+// ask asks the master to let this worker leave. It retries for up to masterWait, in case of a failover.
 func (s *Steps) ask(ctx context.Context) (notice, error) {
 	ctx, cancel := context.WithTimeout(ctx, masterWait)
 	defer cancel()

@@ -16,11 +16,11 @@ const (
 	commandLeave = "t_leave"
 
 	maxObstacle = 400  // in bytes
-	maxMessage  = 4096 // of a notice; JSON may need six bytes for one
+	maxMessage  = 4096 // bytes of an encoded notice; JSON may escape one byte as six
 )
 
-// notice is the request and the reply of commandLeave. A request without an obstacle asks to leave,
-// and such a reply says that the worker has left.
+// notice is the request and the reply of commandLeave. A request without an obstacle asks to leave.
+// A reply without an obstacle says that the worker has left.
 type notice struct {
 	Obstacle string `json:"obstacle,omitempty"` // completes "It can't leave, because"
 }

@@ -52,7 +52,7 @@ type Config struct {
 	Self     string // the master's name
 	Cluster  Cluster
 	Grace    time.Duration // time allowed for workers to connect to a new master
-	// Former returns the nodes that are gone for good, whose servers needn't wait. It may be nil.
+	// Former returns the nodes that are gone for good. Their servers are removed at once. It may be nil.
 	Former func() map[string]bool
 
 	Dial    func(ctx context.Context, network, address string) (net.Conn, error)  // may be nil

@@ -74,8 +74,8 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 	return nil
 }
 
-// keepAssessing puts the view of each round into views, in place of one that nobody has taken. So the
-// rounds go on while the alerts wait for the disk, and a master can tell its workers to report that.
+// keepAssessing sends each round's view to views, and replaces an unread view. So the rounds go on
+// while the alerts wait for the disk, and a master can tell its workers to report its hanging disk.
 // It closes views when ctx ends.
 func keepAssessing(ctx context.Context, assess func() view, views chan view) {
 	defer close(views)

@@ -28,8 +28,8 @@ func (c *Controller) readiness() (notReady string) {
 	return c.cfg.NotReady()
 }
 
-// HasReadyPeer reports whether another master-eligible node answered and raised alerts when this node last heard of
-// it. A node that follows a master hears only of that one.
+// HasReadyPeer reports whether another master-eligible node was reachable and could raise alerts when this
+// node last heard from it. A node that follows a master hears only from that master.
 func (c *Controller) HasReadyPeer() bool {
 	own := c.Replica()
 	if own == nil {

@@ -82,7 +82,7 @@ func openElection(ctx context.Context, port portConfig, cfg replica.Config, chan
 	return e, nil
 }
 
-var errNoMember = errors.New("what answers there is no member of this cluster")
+var errNoMember = errors.New("the server at that address isn't a member of this cluster")
 
 // prober returns a replica.Config.Probe for the named cluster.
 func prober(dial masterport.DialFunc, cluster string) func(context.Context, string) (bool, error) {

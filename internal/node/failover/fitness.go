@@ -53,8 +53,8 @@ var masterLossy = status.Declaration{
 }
 
 // unreachable means that for 5 s, the other members haven't been able to open a connection to this
-// node (docs/reference/failover.md#a-master-that-cant-work). It is critical on a master that they
-// would replace, but can't.
+// node (docs/reference/failover.md#a-master-that-cant-work). It is critical on a master if these
+// members could elect a successor, but the hand-over fails.
 var unreachable = status.Declaration{
 	Name:     "node-unreachable",
 	Severity: status.Warning,
@@ -65,7 +65,7 @@ const unreachableRemedy = "Check the firewalls, routes and DNS on the way to tha
 	"If the node has another address now, run 'testudo readdress --address ADDRESS' on it."
 
 // masterClosed means that for 10 s, this worker hasn't been able to open a new connection to its
-// master, although its old one lasts.
+// master, although its session still works.
 var masterClosed = status.Declaration{
 	Name:      "master-takes-no-connections",
 	Severity:  status.Warning,
@@ -87,9 +87,9 @@ type fault struct {
 	condition status.Declaration // its name is also the kind of fault that the node reports to the other members
 	err       error
 	probed    bool // a standby would notice it too
-	// isHopeless is set if no successor could be elected, so that trying would only leave the cluster
-	// without a master.
-	isHopeless bool
+	// hasNoSuccessor is set if no successor could be elected, so that a hand-over would only leave the
+	// cluster without a master.
+	hasNoSuccessor bool
 }
 
 // describe returns the texts for the node with the given name.
@@ -187,8 +187,8 @@ func (c *Controller) checkFitness(ctx context.Context, w *fitnessWatch, now time
 func (c *Controller) avoidRole(ctx context.Context, w *fitnessWatch, own *replica.Replica, now time.Time) {
 	own.SetFitness(replica.Fitness{Ailing: true, Fault: hungdisk.Condition.Name})
 	own.SetUnfit(hungdisk.Reason)
-	isStuck := own.IsOnlyVoter() && c.cfg.Disks.IsHungAt(c.path(layout.MastersDir))
-	if isStuck || now.Before(w.nextTry) {
+	needsHungLog := own.IsOnlyVoter() && c.cfg.Disks.IsHungAt(c.path(layout.MastersDir))
+	if needsHungLog || now.Before(w.nextTry) {
 		return
 	}
 	w.nextTry = now.Add(time.Second)
@@ -202,13 +202,13 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 	reason, summary, remedy := f.describe(c.name())
 	severity, effect := status.Warning, "It can't work as the master"
 	if c.master.Load() {
-		if !f.isHopeless && own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
+		if !f.hasNoSuccessor && own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
 			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
 			w.handedOver = now
 			w.cause = f.condition.Name
-			if f.condition.Name != unreachable.Name { // that condition stays for as long as the fault
+			if f.condition.Name != unreachable.Name { // unreachable itself stays raised while the fault lasts
 				c.cfg.Health.Raise(handedOver,
 					fmt.Sprintf("This node has given up the master's role. %s: %v.", summary, f.err), remedy)
 			}
@@ -216,7 +216,7 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 			return
 		}
 		severity, effect = status.Critical, "It stays the master, because no other node can take over"
-		if f.isHopeless { // one member's word, and the fault may be that member's
+		if f.hasNoSuccessor { // the fault may lie with the members that report it
 			severity = status.Warning
 		}
 	}
@@ -225,6 +225,7 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 }
 
 func (c *Controller) findFault(own *replica.Replica) fault {
+	// A check that waits for the disk finds no fault; avoidRole deals with a disk that hangs.
 	stores, _ := diskwatch.Call(c.cfg.Disks, &c.storeGuard, diskwatch.Moment, func() fault {
 		probed, err := c.storeFailure()
 		return fault{condition: storesFailing, err: err, probed: probed}
@@ -234,7 +235,7 @@ func (c *Controller) findFault(own *replica.Replica) fault {
 	}
 	if i := own.Isolation(); i.From != nil {
 		err := fmt.Errorf("%s can't open a connection to %s (%s)", strings.Join(i.From, " and "), i.Address, i.Cause)
-		return fault{condition: unreachable, err: err, probed: true, isHopeless: !i.CanElect}
+		return fault{condition: unreachable, err: err, probed: true, hasNoSuccessor: !i.CanElect}
 	}
 	lease := c.adopted.Load()
 	if lease == nil || lease.Err() != nil {
@@ -276,7 +277,7 @@ func (c *Controller) reportLoss() (lossyTerm uint64) {
 	return loss.Term
 }
 
-// reportClosed raises a condition while this worker couldn't connect to its master again.
+// reportClosed raises a condition while this worker can't open a new connection to its master.
 func (c *Controller) reportClosed() {
 	closed := c.follower.Closed()
 	if closed.Err == nil {

@@ -1,4 +1,4 @@
-// Package hungdisk says that a node's disk hangs, and decides what becomes of its agents and other
+// Package hungdisk reports that a node's disk hangs, and decides whether the node keeps its agents and other
 // senders meanwhile (docs/reference/disk.md#a-disk-that-hangs). Nothing in it waits for a disk.
 package hungdisk
 
@@ -30,10 +30,11 @@ var Condition = status.Declaration{
 	StopsAlerts: true,
 }
 
-// NewWatch returns a watch of the file systems to which the node of a home writes. The backups' file
-// system isn't among them, because a node works without it.
+// NewWatch returns a watch of the file systems to which the node of a home writes. It leaves out the
+// backups' file system, because a node works without it.
 func NewWatch(home string) *diskwatch.Watch {
-	dirs := []string{ // those that nobody watches for changes come first, and so get the probe's file
+	// The probe's file goes into a file system's first directory, so unwatched directories come first.
+	dirs := []string{
 		"queue", layout.DatabaseDir, layout.MastersDir, layout.ClusterDir,
 		"logs", layout.AlertsDir, layout.ArchivesDir, layout.FirewallDir,
 		layout.RunDir, "etc", ".",
@@ -47,10 +48,10 @@ func NewWatch(home string) *diskwatch.Watch {
 // Verdict says what a node does about its disks. The zero value means that none hangs.
 type Verdict struct {
 	IsHung bool
-	// SendsAway is set if agents and devices must go to another node. Without one, they lose
-	// less if they stay.
+	// SendsAway is set if agents and devices must go to another node. If no other node takes them,
+	// they lose less by staying.
 	SendsAway bool
-	// Refuses is set if the HTTP input and syslog over TCP take nothing.
+	// Refuses is set if the HTTP input and syslog over TCP must refuse events.
 	Refuses bool
 }
 
@@ -79,7 +80,7 @@ func Run(ctx context.Context, cfg Config) error {
 		if verdict != last && cfg.Apply != nil {
 			cfg.Apply(verdict)
 		}
-		switch { // last, because the log may be on that disk
+		switch { // log last, because the log may be on the hanging disk
 		case verdict.IsHung && !last.IsHung:
 			cfg.Log.Error("The node's disk hangs, so the node isn't ready. "+Remedy, slog.String("directory", hung))
 		case last.IsHung && !verdict.IsHung:

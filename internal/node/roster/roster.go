@@ -38,8 +38,8 @@ type Roster struct {
 type Sources struct {
 	Members    func() []replica.Member // the current members of the election
 	Registered []string                // the nodes that earlier masters have admitted, and none has forgotten
-	// IsFormer reports whether a node is gone for good. It is still stored after a restore, or after a
-	// crash in the middle of its removal.
+	// IsFormer reports whether a node is gone for good. The roster may still list it after a restore, or
+	// after a crash during its removal.
 	IsFormer func(name string) bool
 }
 
@@ -115,7 +115,8 @@ func (r Roster) ForgetOthers(ctx context.Context) {
 
 // removeDir deletes a node's directory in queue/cluster.
 func (r Roster) removeDir(name string) error {
-	if isSafe := member.CheckName(name) == nil; !isSafe { // a rejected node's name may be any text
+	isSafePath := member.CheckName(name) == nil // a rejected node's name may be any text
+	if !isSafePath {
 		return nil
 	}
 	return r.Home.RemoveAll(path.Join(layout.ClusterDir, name))

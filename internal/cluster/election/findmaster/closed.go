@@ -9,17 +9,17 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// This file deals with a master that takes no new connections, while the worker's old one lasts.
+// This file detects a master that accepts no new connections, although the worker's session still works.
 
 const (
 	// fixedPause is the time between two probes of a fixed Testudo master.
 	fixedPause = 5 * time.Second
-	// closedAfter is how many probes in a row must fail, and closedTime for how long.
+	// A master counts as closed once closedAfter probes in a row have failed, over at least closedTime.
 	closedAfter = 3
 	closedTime  = 9 * time.Second
 )
 
-// Closed says that a connected worker couldn't connect again. The zero value means that it could.
+// Closed says why a connected worker can't open a new connection. The zero value means that it can.
 type Closed struct {
 	Address string // of the master, or of the standby that relays
 	Err     error  // of the latest probe
@@ -32,7 +32,7 @@ type failedProbes struct {
 	since time.Time
 }
 
-// Closed returns the result of the latest probes of the node to which the worker is connected.
+// Closed returns the lasting failure of the probes of the node to which the worker is connected, if any.
 func (w *Worker) Closed() Closed {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -47,7 +47,8 @@ func (w *Worker) Closed() Closed {
 func (w *Worker) noteProbe(address string, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	counts := err != nil && w.session != nil && time.Since(w.session.LastHeard()) < 2*probeTimeout
+	sessionWorks := w.session != nil && time.Since(w.session.LastHeard()) < 2*probeTimeout
+	counts := err != nil && sessionWorks
 	if !counts || w.failed.Address != address {
 		w.failed = failedProbes{}
 	}
@@ -61,7 +62,7 @@ func (w *Worker) noteProbe(address string, err error) {
 	w.failed.count++
 }
 
-// watchFixed probes a fixed Testudo master until ctx ends, or returns errChanged.
+// watchFixed probes a fixed Testudo master until ctx ends. It returns errChanged once changed is closed.
 func (w *Worker) watchFixed(ctx context.Context, address string, changed <-chan struct{}) error {
 	for wakeup.WaitUntil(ctx, changed, lifecycle.Tick(fixedPause)) {
 		if wakeup.IsClosed(changed) {

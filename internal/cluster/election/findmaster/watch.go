@@ -16,8 +16,8 @@ import (
 const watchPause = time.Second
 
 // Watch implements member.Finder. It keeps probing the other nodes, because a master whose
-// machine has died doesn't close its connections. Of the masters without failover, it probes only
-// Testudo, because Wazuh logs each probe as an error.
+// machine has died doesn't close its connections. It probes a master without failover only if
+// that master runs Testudo, because Wazuh logs each probe as an error.
 func (w *Worker) Watch(ctx context.Context, route member.Route, learn func(member.Route)) error {
 	for {
 		w.mu.Lock()

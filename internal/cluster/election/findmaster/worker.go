@@ -166,7 +166,11 @@ func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 	}))
 	mux.HandleLate(commandInvite, oneAtATime(w.answerInvitation))
 	return func(ctx context.Context) {
-		w.update(func() { w.session, w.fixed, w.failed = s, !s.PeerHas(feature), failedProbes{} })
+		w.update(func() {
+			w.session = s
+			w.fixed = !s.PeerHas(feature)
+			w.failed = failedProbes{}
+		})
 		defer w.update(func() { w.session, w.fixed = nil, false })
 		var lossyTerm []byte
 		if loss := w.Loss(); loss.Relay != "" {

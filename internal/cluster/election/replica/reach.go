@@ -12,14 +12,15 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// This file finds members to which no new connection can be opened. Raft doesn't notice that of a
-// leader, which opens its connections itself (docs/internals/masters.md#members-that-nobody-reaches).
+// This file finds members to which no new connection can be opened. Raft doesn't notice such a
+// leader, because a leader opens its connections itself
+// (docs/internals/masters.md#members-that-nobody-reaches).
 
 const (
 	// reachInterval is the time between two rounds of probes.
 	reachInterval = 2 * time.Second
-	// hearsayTime is how long a peer's report counts. It outlasts a poll that waits for a dead member.
-	hearsayTime = 2*pollInterval + callTimeout
+	// peerProbeTime is how long a peer's report counts. It outlasts a poll that waits for a dead member.
+	peerProbeTime = 2*pollInterval + callTimeout
 	// maxCause limits the bytes of a reason in reach.Failures.
 	maxCause = 100
 )
@@ -33,12 +34,12 @@ type reach struct {
 	HasMajority bool
 }
 
-// hearsay is what a member has last reported about its probes of this node.
-type hearsay struct {
+// peerProbe is another member's latest report on its probes of this node.
+type peerProbe struct {
 	at          time.Time
-	since       time.Time // when failure began
-	failure     string    // empty if it has reached this node
-	hasMajority bool
+	since       time.Time // when the probes began to fail
+	failure     string    // empty if the member has reached this node
+	hasMajority bool      // see reach.HasMajority
 }
 
 // Isolation says which members can't open a connection to this node. The zero value means none,
@@ -46,14 +47,14 @@ type hearsay struct {
 type Isolation struct {
 	Address string   // this node's
 	From    []string // the members' names, sorted
-	Cause   string   // the error of the first of them
+	Cause   string   // the error that From[0] has reported
 	// CanElect is set if these members could elect a master without this node.
 	CanElect bool
 
-	since time.Time // from when the first of them has said so
+	since time.Time // when From[0] first reported a failure
 }
 
-// Isolation returns what the other members have just reported about their probes of this node.
+// Isolation sums up the other members' recent reports on their probes of this node.
 func (r *Replica) Isolation() Isolation {
 	id, in := r.current()
 	members := membersOf(id, in)
@@ -61,37 +62,40 @@ func (r *Replica) Isolation() Isolation {
 	defer r.mu.Unlock()
 	found := Isolation{Address: r.cfg.Address}
 	heard, electors := 0, 0
-	for _, name := range sorted.Keys(r.hearsay) {
-		said := r.hearsay[name]
+	for _, name := range sorted.Keys(r.peerProbes) {
+		reported := r.peerProbes[name]
 		member, isMember := findServer(members, withName(name))
-		if !isMember || time.Since(said.at) > hearsayTime {
-			delete(r.hearsay, name)
+		if !isMember || time.Since(reported.at) > peerProbeTime {
+			delete(r.peerProbes, name)
 			continue
 		}
 		heard++
-		if said.failure == "" {
+		if reported.failure == "" {
 			continue
 		}
 		if found.From == nil {
-			found.Cause, found.since = said.failure, said.since
+			found.Cause = reported.failure
+			found.since = reported.since
 		}
 		found.From = append(found.From, name)
-		if member.Voter && said.hasMajority {
+		if member.Voter && reported.hasMajority {
 			electors++
 		}
 	}
 
 	found.CanElect = electors > len(votersOf(members))/2
 	// A follower hears only from the leader, whose probes all fail if the fault is its own.
-	isUnanimous := len(found.From) == heard && (electors > 0 || in.leading() != nil)
-	if found.From == nil || !found.CanElect && !isUnanimous {
+	isCredible := electors > 0 || in.leading() != nil
+	isUnanimous := len(found.From) == heard && isCredible
+	isIsolated := found.From != nil && (found.CanElect || isUnanimous)
+	if !isIsolated {
 		return Isolation{}
 	}
 	return found
 }
 
-// problem returns why an isolated node hears no leader, or "" unless the isolation has lasted. For a
-// moment after a restart, the others still report their last probes.
+// problem returns why an isolated node hears no leader, or "" while the isolation is new. For a
+// moment after a restart, the other members still report their earlier failed probes.
 func (i Isolation) problem() string {
 	if i.From == nil || time.Since(i.since) < patience {
 		return ""
@@ -99,20 +103,20 @@ func (i Isolation) problem() string {
 	return "the other members don't reach it at " + i.Address
 }
 
-// noteReach records what a member's report says about this node.
+// noteReach records the result of a member's probes of this node.
 func (r *Replica) noteReach(peer report) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	said := hearsay{
+	reported := peerProbe{
 		at:          time.Now(),
 		since:       time.Now(),
 		failure:     logging.Printable(logging.Shorten(peer.Reach.Failures[r.cfg.Name], maxCause)),
 		hasMajority: peer.Reach.HasMajority,
 	}
-	if before := r.hearsay[nameOf(peer.ID)]; before.failure != "" {
-		said.since = before.since
+	if before := r.peerProbes[nameOf(peer.ID)]; before.failure != "" {
+		reported.since = before.since
 	}
-	r.hearsay[nameOf(peer.ID)] = said
+	r.peerProbes[nameOf(peer.ID)] = reported
 }
 
 // keepProbing probes the other members until ctx ends.
@@ -124,7 +128,7 @@ func (r *Replica) keepProbing(ctx context.Context) {
 		found := r.probeMembers(ctx)
 		r.reach.Store(&found)
 		interval = reachInterval
-		if len(found.Failures) > 0 { // so that the failure ends soon after a member's restart
+		if len(found.Failures) > 0 { // notice soon that a member has restarted
 			interval = pollInterval
 		}
 	}
@@ -167,8 +171,8 @@ func (r *Replica) probe(ctx context.Context, s server) error {
 	return err
 }
 
-// checkReachable returns an error if this node can't open a new connection to a member, whatever its
-// old connections do.
+// checkReachable returns an error if this node can't open a new connection to a member, even if the
+// existing connections work.
 func (r *Replica) checkReachable(ctx context.Context, s server) error {
 	if r.reach.Load().Failures[s.name()] == "" {
 		return nil

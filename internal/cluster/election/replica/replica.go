@@ -53,12 +53,12 @@ type Replica struct {
 	logEnd       position  // the end of the log while raft isn't running; zero if unknown
 	standing     standing
 	seeds        []string
-	located      []string           // the addresses given to Locate
-	moved        map[string]string  // the addresses of suspended and moved members and of a twin, by name
-	outdated     map[string]bool    // the members of an outdated release, by name
-	hearsay      map[string]hearsay // by the member's name; see Isolation
-	swapped      routes             // set from a swap of addresses until raft's configuration has them
-	answers      answers            // results of the last polling round
+	located      []string             // the addresses given to Locate
+	moved        map[string]string    // the addresses of suspended and moved members and of a twin, by name
+	outdated     map[string]bool      // the members of an outdated release, by name
+	peerProbes   map[string]peerProbe // by the member's name; see Isolation
+	swapped      routes               // set from a swap of addresses until raft's configuration has them
+	answers      answers              // results of the last polling round
 	joinProblem  string
 	diskProblem  string
 	unfit        string
@@ -98,7 +98,7 @@ func Open(cfg Config) (*Replica, error) {
 	r := &Replica{
 		cfg: cfg, id: id, seeds: cfg.Seeds, control: newClient(cfg.Net, ProtocolControl), process: randomText(), moved: map[string]string{},
 		jobs: make(chan func()), saveNow: make(chan struct{}, 1), pollNow: make(chan struct{}, 1), stopped: make(chan struct{}),
-		outdated: map[string]bool{}, hearsay: map[string]hearsay{},
+		outdated: map[string]bool{}, peerProbes: map[string]peerProbe{},
 	}
 	r.shown.lost, r.timeout.base = time.Now(), cfg.Timeout
 	r.SetFitness(Fitness{})

@@ -40,7 +40,7 @@ type report struct {
 	Missing                      int // number of contents that the node lacks
 	LastContact, Now             time.Time
 
-	// Only fullReport sets these, from 0.5 on.
+	// Only fullReport sets these fields. Testudo 0.4 doesn't send them.
 	Reach   reach
 	Ailment Ailment
 }
@@ -255,7 +255,8 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		}
 		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests
 			f := in.transport.follower(s.ID, l.term)
-			m.Reachable = in.transport.isReachable(s.ID, l.term) || answered && (peer.Problem != "" || peer.outdated || peer.Ailment.Name != "")
+			hasOwnFault := answered && (peer.Problem != "" || peer.outdated || peer.Ailment.Name != "")
+			m.Reachable = in.transport.isReachable(s.ID, l.term) || hasOwnFault
 			if !f.contact.IsZero() {
 				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)
 			}

@@ -119,7 +119,8 @@ func (r *Replica) checkReport(peer report, asked string) {
 	// Both twins may be masters, because the only member of a cluster goes on after a move.
 	isTwin := peer.ID == id.serverID() && peer.Address != r.cfg.Address
 	member, known := findServer(members, withName(nameOf(peer.ID)))
-	if known && peer.Lineage == id.Lineage && nameOf(peer.ID) != id.Name {
+	isOtherMember := known && peer.Lineage == id.Lineage && nameOf(peer.ID) != id.Name
+	if isOtherMember {
 		r.noteReach(peer)
 	}
 	isElsewhere := known && (peer.Suspended || peer.Address != member.Address)

@@ -120,7 +120,7 @@ func (r *Replica) SetUnfit(reason string) {
 	r.lastingUnfit = reason
 }
 
-// IsOnlyVoter reports whether this node alone votes. It then has to write its log to hand over.
+// IsOnlyVoter reports whether this node is the only voter. The only voter must write its log to hand over.
 func (r *Replica) IsOnlyVoter() bool {
 	id, in := r.current()
 	return isOnlyVoter(membersOf(id, in), id.serverID())

@@ -178,7 +178,9 @@ func (m *Master) left(c *workerLink) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	delete(m.workers, c)
-	for name := range m.away { // most of a full table have left for good; one that returns counts as new
+	// Evict at random: most workers in a full table have left for good. An evicted worker that returns
+	// counts as new.
+	for name := range m.away {
 		if len(m.away) < maxAway {
 			break
 		}

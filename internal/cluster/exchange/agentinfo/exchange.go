@@ -41,7 +41,7 @@ type Status struct {
 
 	Problem status.Problem // on a master: failures to store the worker's data
 
-	// On a master: how far the worker's clock is ahead, once that has been measured twice.
+	// On a master, Lead is how far the worker's clock is ahead. HasLead is set after two measurements.
 	Lead    time.Duration
 	HasLead bool
 }

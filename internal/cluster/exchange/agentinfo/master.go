@@ -74,7 +74,8 @@ func (m *Master) Status(worker string) (Status, bool) {
 	defer c.mu.Unlock()
 	last := c.last
 	last.Free, last.Problem = open == 0, c.problem.Problem()
-	last.Lead, last.HasLead = time.Duration(c.clock.lead())*time.Second, len(c.clock) > 1
+	last.Lead = time.Duration(c.clock.lead()) * time.Second
+	last.HasLead = len(c.clock) > 1
 	return last, true
 }
 

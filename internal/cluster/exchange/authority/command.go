@@ -26,11 +26,12 @@ const (
 	OpRotate  = "rotate"  // replace the certificate authority
 	OpMigrate = "migrate" // give an identity to each Testudo node that uses the shared key
 
-	// OpInviteEphemeral is like OpInvite, for ephemeral workers. A master of 0.4 would ignore a field.
+	// OpInviteEphemeral is like OpInvite, for ephemeral workers. It is a separate operation, because a
+	// Testudo 0.4 master would ignore a new field.
 	OpInviteEphemeral = "invite-ephemeral"
 )
 
-// Unlimited is the number of uses of an invitation that any number of ephemeral workers can use.
+// Unlimited, as an invitation's number of uses, admits any number of ephemeral workers.
 const Unlimited = 1_000_000_000
 
 // Request is an operator's command.
@@ -66,7 +67,7 @@ type Invitation struct {
 	Expires time.Time     `json:"expires"`
 	Uses    int           `json:"uses"`
 	UsedBy  []string      `json:"used_by,omitempty"`
-	// Earlier counts the ephemeral workers that have used it before those in UsedBy.
+	// Earlier counts the ephemeral workers whose names have been dropped from UsedBy.
 	Earlier   int  `json:"earlier,omitempty"`
 	Ephemeral bool `json:"ephemeral,omitempty"`
 }

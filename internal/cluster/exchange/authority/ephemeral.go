@@ -10,26 +10,29 @@ import (
 )
 
 const (
-	// ephemeralPrefix begins the id of an invitation for ephemeral workers. The id decides, because a
-	// master of 0.4 keeps it in invitations and nodes, but drops the fields that it doesn't know.
+	// ephemeralPrefix begins the id of an invitation for ephemeral workers. The id carries this mark,
+	// because a Testudo 0.4 master keeps the id in invitations and nodes, but drops unknown fields.
 	ephemeralPrefix = "eph-"
-	// maxUsedBy bounds the names that such an invitation keeps.
+	// maxUsedBy bounds Invitation.UsedBy in an ephemeral invitation.
 	maxUsedBy = 3
-	// expiryNotice is how long before its end such an invitation is mentioned.
+	// expiryNotice is the earliest that ExpiryNotice warns before an ephemeral invitation expires.
 	expiryNotice = 30 * 24 * time.Hour
 )
 
 func isEphemeralID(id string) bool { return strings.HasPrefix(id, ephemeralPrefix) }
 
-// isEphemeral reports whether a node's invitation makes it ephemeral. Its certificate follows.
+// isEphemeral reports whether a node's invitation makes it ephemeral. If the node's certificate
+// disagrees, the certificate is due for renewal.
 func (r *register) isEphemeral(n *record) bool {
-	return n.Role == identity.Worker && (isEphemeralID(n.Invitation) || n.Invitation == standingID && r.standingIsEphemeral)
+	byStanding := n.Invitation == standingID && r.standingIsEphemeral
+	return n.Role == identity.Worker && (isEphemeralID(n.Invitation) || byStanding)
 }
 
 // use counts a node that joins with the invitation.
 func (i *invitation) use(name string) {
 	i.UsedBy = append(i.UsedBy, name)
-	if surplus := len(i.UsedBy) - maxUsedBy; i.Ephemeral && surplus > 0 {
+	surplus := len(i.UsedBy) - maxUsedBy
+	if i.Ephemeral && surplus > 0 {
 		i.UsedBy = i.UsedBy[surplus:]
 		i.Earlier += surplus
 	}
@@ -44,7 +47,8 @@ type Ephemeral struct {
 
 // Ephemerals returns the ephemeral workers by name, whether they are connected or not.
 func (m *Master) Ephemerals() map[string]Ephemeral {
-	r, all := m.register(), map[string]Ephemeral{}
+	r := m.register()
+	all := map[string]Ephemeral{}
 	for key, n := range r.nodes {
 		if n.Confirmed && !n.Forgotten && r.isEphemeral(n) {
 			all[n.Name] = Ephemeral{Name: n.Name, Key: key, Obstacle: n.Obstacle}
@@ -53,7 +57,7 @@ func (m *Master) Ephemerals() map[string]Ephemeral {
 	return all
 }
 
-// SetObstacle stores what keeps an ephemeral worker from leaving, so that every later master can say so.
+// SetObstacle stores why an ephemeral worker can't leave, so that later masters can report it too.
 func (m *Master) SetObstacle(ctx context.Context, key identity.Fingerprint, obstacle string) error {
 	if n := m.register().nodes[key]; n == nil || n.Obstacle == obstacle {
 		return nil
@@ -66,8 +70,8 @@ func (m *Master) SetObstacle(ctx context.Context, key identity.Fingerprint, obst
 	})
 }
 
-// RevokeEphemeral revokes the key of an ephemeral worker. It reports false if the key is no longer that
-// of one, such as after a successor has taken its name.
+// RevokeEphemeral revokes the key of an ephemeral worker. It reports false if no ephemeral worker has
+// the key any more, for example because a successor has taken the worker's name.
 func (m *Master) RevokeEphemeral(ctx context.Context, key identity.Fingerprint) (isRevoked bool, err error) {
 	err = m.update(ctx, func(r *register) error {
 		n := r.nodes[key]
@@ -96,8 +100,8 @@ func (m *Master) Former() map[string]bool {
 	return former
 }
 
-// ExpiryNotice returns a sentence if the last open invitation that ephemeral workers use ends soon,
-// and otherwise "".
+// ExpiryNotice returns a warning if ephemeral workers soon can't join any more, and otherwise "". It
+// considers the open ephemeral invitation that expires last, and only if a worker has used it.
 func (m *Master) ExpiryNotice() string {
 	now := time.Now()
 	var last *invitation
@@ -109,7 +113,8 @@ func (m *Master) ExpiryNotice() string {
 	if last == nil || len(last.UsedBy) == 0 {
 		return ""
 	}
-	if last.Expires.Sub(now) > min(expiryNotice, last.Expires.Sub(last.Created)/4) {
+	lifetime := last.Expires.Sub(last.Created)
+	if last.Expires.Sub(now) > min(expiryNotice, lifetime/4) {
 		return ""
 	}
 	return fmt.Sprintf("No ephemeral worker can join after %s, when invitation %s expires; "+

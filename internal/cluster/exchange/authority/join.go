@@ -111,9 +111,11 @@ func (m *Master) join(ctx context.Context, q identity.JoinRequest, key ed25519.P
 	if err != nil {
 		return nil, err
 	}
-	if earlier != nil && earlier.Obstacle != "" && !q.Again {
-		m.cfg.Log.Warn("A new " + q.Name + " replaces an ephemeral worker that couldn't leave, because " + logging.Printable(earlier.Obstacle) +
-			". What that one still had is only on its disk.")
+	replacesUnfinished := earlier != nil && earlier.Obstacle != "" && !q.Again
+	if replacesUnfinished {
+		m.cfg.Log.Warn("A new " + q.Name + " replaces an ephemeral worker that couldn't leave, because " +
+			logging.Printable(earlier.Obstacle) +
+			". The earlier worker's remaining events and alerts are only on its disk.")
 	}
 	reply.Credentials = m.register().root.credentials(n)
 	return n, nil
@@ -142,7 +144,8 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	if err := config.CheckWorkerName(q.Name); err != nil {
 		return nil, fmt.Errorf("%w; give another --name", err)
 	}
-	isSuccessor := i.Ephemeral && old != nil && r.isEphemeral(old) // the record of alerts shows what the earlier worker has lost
+	// An ephemeral worker may take the name of an absent one. Package alertcoverage reports any lost alerts.
+	isSuccessor := i.Ephemeral && old != nil && r.isEphemeral(old)
 	switch {
 	case q.Name == m.cfg.Name:
 		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)

@@ -233,7 +233,8 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 	return nil
 }
 
-// expiryTime returns the time by which certificates expire, so that a wrong clock locks no worker out.
+// expiryTime returns the time with which to compare a certificate's expiry. It replaces time.Now, so that
+// a wrong clock locks no worker out.
 func (m *Master) expiryTime() time.Time {
 	return m.cfg.Clock.Cutoff(m.cfg.Lifetime).Add(m.cfg.Lifetime)
 }

@@ -13,8 +13,9 @@ const maxRevoked = 1024
 
 func (r *register) isFull() bool { return len(r.nodes) >= maxNodes }
 
-// pruneRevoked drops the revoked keys beyond maxRevoked, those that expire first. It reads no clock,
-// and the horizon keeps them refused. A former voter stays while Trust.Barred needs it.
+// pruneRevoked keeps the maxRevoked revoked keys that expire last, and drops the others. It reads no
+// clock. Admit still refuses a dropped key, through the horizon. A former voter stays while
+// Trust.Barred needs it.
 func (r *register) pruneRevoked() {
 	var revoked []identity.Fingerprint
 	for key, n := range r.nodes {

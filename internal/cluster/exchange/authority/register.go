@@ -32,7 +32,7 @@ type register struct {
 	nodes       map[identity.Fingerprint]*record
 	invitations map[string]*invitation
 	// horizon is the latest expiry of the revoked keys that were dropped. An unknown key whose
-	// certificate ends by then may be one of them.
+	// certificate expires by then may have been revoked.
 	horizon time.Time
 
 	standingIsEphemeral bool // see MasterConfig.EphemeralWorkers; it isn't stored
@@ -64,7 +64,7 @@ type record struct {
 	Confirmed   bool                 `json:"confirmed,omitempty"`  // the node has stored its identity
 	Candidate   bool                 `json:"candidate,omitempty"`  // the node votes, but hasn't become a member yet
 	Forgotten   bool                 `json:"forgotten,omitempty"`
-	// Obstacle is what an ephemeral worker has last reported to keep it from leaving.
+	// Obstacle is the latest reason why an ephemeral worker can't leave.
 	Obstacle string `json:"obstacle,omitempty"`
 }
 
@@ -85,10 +85,10 @@ func (i *invitation) isOpen(now time.Time) bool {
 	return !i.Revoked && now.Before(i.Expires) && !i.isPostdated(now) && i.Left() > 0
 }
 
-// maxClockLead is how far in the future a certificate or an invitation may have been made.
+// maxClockLead is how far in the future the creation time of a certificate or an invitation may lie.
 const maxClockLead = time.Hour
 
-// isPostdated reports whether a clock that was ahead has made the invitation last too long.
+// isPostdated reports whether the invitation was made while the clock was ahead, and so lasts too long.
 func (i *invitation) isPostdated(now time.Time) bool { return i.Created.Sub(now) > maxClockLead }
 
 func hashOf(secret identity.Secret) string {
@@ -202,12 +202,13 @@ func (r *register) issue(n *record, lifetime time.Duration) (err error) {
 	return nil
 }
 
-// isDue reports whether n needs a new certificate: after a rotation, once a third of its
-// lifetime is over, if a clock that was ahead has made it last too long, or if it has become or ceased
-// to be ephemeral.
+// isDue reports whether n needs a new certificate: after a rotation, once a third of its lifetime is
+// over, if it was issued while the clock was ahead, or if n has become or ceased to be ephemeral.
 func (r *register) isDue(n *record, lifetime time.Duration, clock *trustedtime.Clock) bool {
-	hasWrongEnd := time.Until(n.Expires) < lifetime*2/3 || n.Issued.Sub(clock.Latest()) > maxClockLead
-	return n.Issuer != r.root.Trust.Authority || hasWrongEnd || n.Ephemeral != r.isEphemeral(n)
+	hasOldIssuer := n.Issuer != r.root.Trust.Authority
+	isAgeing := time.Until(n.Expires) < lifetime*2/3
+	isPostdated := n.Issued.Sub(clock.Latest()) > maxClockLead
+	return hasOldIssuer || isAgeing || isPostdated || n.Ephemeral != r.isEphemeral(n)
 }
 
 // updateTrust derives the root's lists from the records.

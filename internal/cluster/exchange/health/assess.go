@@ -39,8 +39,8 @@ type Problem struct {
 	others    []Finding // of the other nodes in Nodes, whose texts and remedies may differ
 }
 
-// isAilment reports whether the problem is a replica.Ailment, which the master knows even of a witness or a
-// lost node.
+// isAilment reports whether the problem is a replica.Ailment. The election reports ailments to the
+// master, even for a witness or a lost node.
 func (p Problem) isAilment() bool { return p.Election && p.Severity == Critical && p.namesNode }
 
 // Line returns the problem's text, with the names of its nodes.
@@ -157,7 +157,8 @@ func Assess(reports []Report) Assessment {
 	return a
 }
 
-// cutOffMaster returns the name of the only present node, if it has suddenly lost all others.
+// cutOffMaster returns the name of the only present node if all other nodes went down suddenly, and
+// otherwise "".
 func (a *Assessment) cutOffMaster() (name string) {
 	for node, standing := range a.Nodes {
 		isSudden := func(p Problem) bool { return p.Node == node && p.Name == NodeDown.Name && p.Sudden && !p.Planned }
@@ -291,7 +292,7 @@ func (a *Assessment) isExplained(p Problem, all []Problem) bool {
 			return true // any critical condition makes a member unready
 		}
 		if p.Name == NodeDown.Name && cause.Node == p.Node && cause.isAilment() && cause.Name == "disk-hung" {
-			return true // not by CoveredBy, because Testudo 0.4 would then hide both
+			return true // CoveredBy can't say this, because Testudo 0.4 would then hide both problems
 		}
 		isMutual := slices.Contains(cause.CoveredBy, p.Name)            // neither would be shown
 		reaches := cause.Node == p.Node || cause.Shared && !p.namesNode // no worker may hide the loss of another node

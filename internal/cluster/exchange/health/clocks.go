@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// ClockDiffers means that a node's clock differs from those of the others by 30 s or more
+// ClockDiffers means that a node's clock differs from the other nodes' clocks by 30 s or more
 // (docs/reference/clocks.md#when-clocks-differ).
 var ClockDiffers = status.Declaration{
 	Name:     "clock-differs",
@@ -34,8 +34,8 @@ type clockReading struct {
 	at   time.Time
 }
 
-// readClock returns the smallest lead that explains the time in a reply, so that no delay looks
-// like a wrong clock.
+// readClock returns the smallest lead that explains the time in a reply, so that a slow reply doesn't
+// look like a wrong clock.
 func readClock(theirs, asked, answered time.Time) clockReading {
 	most := min(max(theirs.Sub(asked), -maxLead), maxLead)
 	least := most - answered.Sub(asked)
@@ -57,7 +57,8 @@ func (c *clocks) note(worker string, r clockReading) {
 	c.readings[worker] = r
 }
 
-// leads returns how far the connected workers' clocks are ahead now. It forgets earlier sessions.
+// leads returns how far the connected workers' clocks are ahead now. It drops the readings from earlier
+// sessions.
 func (c *clocks) leads(workers []member.Member) map[string]time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,7 +90,8 @@ func (m *Master) judgeClocks(workers []member.Member) clockVerdict {
 		if _, isRead := leads[w.Name]; isRead {
 			continue
 		}
-		if info := m.cfg.Snapshot(w).Info; info.HasLead { // Wazuh and Testudo 0.4 tell their time only with agents' states
+		// Wazuh and Testudo 0.4 send their time only with agents' states.
+		if info := m.cfg.Snapshot(w).Info; info.HasLead {
 			leads[w.Name] = min(max(info.Lead, -maxLead), maxLead)
 		}
 	}
@@ -137,8 +139,8 @@ func (v clockVerdict) isWrong(node string) bool {
 	return isKnown && !v.agree(node, v.reference)
 }
 
-// doubt returns how far a node's clock may be ahead of the true time; see trustedtime.Clock.SetLead.
-func (v clockVerdict) doubt(node string) time.Duration {
+// possibleLead returns how far a node's clock may be ahead of the true time; see trustedtime.Clock.SetLead.
+func (v clockVerdict) possibleLead(node string) time.Duration {
 	_, isKnown := v.leads[node]
 	switch {
 	case v.isWrong(node):
@@ -154,7 +156,7 @@ func (r *Report) addClock(v clockVerdict) {
 	if !v.isWrong(r.Node) {
 		return
 	}
-	lead := trustedtime.Describe(v.doubt(r.Node))
+	lead := trustedtime.Describe(v.possibleLead(r.Node))
 	f := Finding{
 		Text:   fmt.Sprintf("Its clock is %s, compared with most other nodes, so its alerts get wrong times.", lead),
 		Remedy: "Synchronise that machine's clock with NTP, as with 'timedatectl set-ntp true'. The node needs no restart.",
@@ -167,15 +169,17 @@ func (r *Report) addClock(v clockVerdict) {
 	r.add(Declared(ClockDiffers, f))
 }
 
-// tellLeads lets each node of a round know whether its clock differs. A master that has lost all its
-// workers keeps what it knew.
-func (m *Master) tellLeads(requests map[string]conditionsRequest) {
+// shareLeads puts each worker's clock lead into its request, and sets the master's own lead. The master
+// keeps its last lead while it has workers, but no reading of their clocks.
+func (m *Master) shareLeads(requests map[string]conditionsRequest) {
 	v := m.judgeClocks(m.cfg.Registry().Members())
 	for node, request := range requests {
-		request.LeadMS = v.doubt(node).Milliseconds()
+		request.LeadMS = v.possibleLead(node).Milliseconds()
 		requests[node] = request
 	}
-	if len(v.leads) > 1 || len(requests) == 1 {
-		m.cfg.Clock.SetLead(v.doubt(m.name))
+	hasReadings := len(v.leads) > 1
+	isOnlyNode := len(requests) == 1
+	if hasReadings || isOnlyNode {
+		m.cfg.Clock.SetLead(v.possibleLead(m.name))
 	}
 }

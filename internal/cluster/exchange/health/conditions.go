@@ -28,8 +28,8 @@ const (
 	echoTime = 500 * time.Millisecond
 	// maxConditions limits the conditions of one worker in the master's report.
 	maxConditions = 32
-	// maxOpen is how many of the master's requests a worker answers at a time.
-	maxOpen = 64
+	// maxOpenRequests is how many of the master's requests a worker answers at a time.
+	maxOpenRequests = 64
 )
 
 // conditionsRequest is the argument of nodeCommand.
@@ -39,7 +39,7 @@ type conditionsRequest struct {
 	Rank *int `json:"rank,omitempty"`
 	// Mute is set in the rounds of a master that can't raise alerts.
 	Mute *muteness `json:"mute,omitempty"`
-	// LeadMS is set in the rounds, if the worker's clock differs from the others.
+	// LeadMS is set in the rounds, if the worker's clock may be wrong; see clockVerdict.possibleLead.
 	LeadMS int64 `json:"lead_ms,omitempty"`
 	// Elsewhere is set in the rounds, since Testudo 0.5.
 	Elsewhere *elsewhere `json:"elsewhere,omitempty"`

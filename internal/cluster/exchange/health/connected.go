@@ -23,7 +23,9 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 	r := Report{Node: w.Name, ToldBy: m.name, State: Well, Since: optionalTime(w.Connected), Auth: AuthOf(w.Identity != nil)}
 	r.add(Finding{Severity: Note, Text: fmt.Sprintf("It is connected from %s.", w.Address), Since: optionalTime(w.Connected)})
 	r.addClock(verdict)
-	progress, ok := diskwatch.Call(m.cfg.Cluster.Disks, &m.progressGuard, diskwatch.Moment, func() []Finding { return m.progressOf(w) })
+	progress, ok := diskwatch.Call(m.cfg.Cluster.Disks, &m.progressGuard, diskwatch.Moment, func() []Finding {
+		return m.progressOf(w)
+	})
 	if !ok {
 		r.add(Finding{Severity: Note, Text: "Whether it is in sync is unknown while the master's disk doesn't answer."})
 	}

@@ -3,14 +3,14 @@ package health
 // This file tells each node whether its agents have another node to go to. A node must know that
 // beforehand, because it can't ask once its disk hangs.
 
-// elsewhere says which nodes, other than the one that gets it, took agents in the master's last round.
+// elsewhere tells a worker whether the master or another worker took agents in the master's last round.
 type elsewhere struct {
 	Master bool `json:"master"`
 	Worker bool `json:"worker"`
 }
 
-// noteTakers records the workers that take agents. One that runs Wazuh or Testudo 0.4 doesn't say,
-// and counts while it is connected.
+// noteTakers records the workers that take agents. A worker that runs Wazuh or Testudo 0.4 doesn't
+// report this, and counts while it is connected.
 func (m *Master) noteTakers(reports []Report) {
 	var names []string
 	for _, r := range reports {
@@ -23,17 +23,18 @@ func (m *Master) noteTakers(reports []Report) {
 	m.takers.Store(&names)
 }
 
-// elsewhereFor returns the other nodes that take agents, for a worker.
+// elsewhereFor returns where a worker's agents could go.
 func (m *Master) elsewhereFor(worker string, masterTakes bool) *elsewhere {
 	takers := *m.takers.Load()
-	return &elsewhere{Master: masterTakes, Worker: len(takers) > 1 || len(takers) == 1 && takers[0] != worker}
+	otherWorkerTakes := len(takers) > 1 || len(takers) == 1 && takers[0] != worker
+	return &elsewhere{Master: masterTakes, Worker: otherWorkerTakes}
 }
 
 // OthersTakeAgents reports whether a worker took agents in the last Round.
 func (m *Master) OthersTakeAgents() bool { return len(*m.takers.Load()) > 0 }
 
-// OthersTakeAgents reports whether another node took agents when the master last said so. It is
-// true if the master doesn't say.
+// OthersTakeAgents reports whether another node took agents in the master's last round. It is
+// true if the master doesn't report this.
 func (w *Worker) OthersTakeAgents() bool {
 	e := w.elsewhere.Load()
 	return e == nil || e.Worker || e.Master && w.calls.Master() != nil

@@ -47,12 +47,12 @@ type MasterConfig struct {
 	Forget func(ctx context.Context, name string) (Outcome, error)
 	// GoneWith returns the periods of the alerts that a forgotten node has taken along. It may be nil.
 	GoneWith func(name string) []Period
-	// Ephemeral returns the ephemeral workers, each with what has kept it from leaving, or "". It may be nil.
+	// Ephemeral returns the ephemeral workers, each with the reason why it can't leave, or "". It may be nil.
 	Ephemeral func() map[string]string
 	// Remark returns Report.Remark. It may be nil.
 	Remark func() string
 
-	Clock *trustedtime.Clock // learns whether it differs from the other nodes; may be nil
+	Clock *trustedtime.Clock // Round sets its lead over the other nodes' clocks; may be nil
 }
 
 // Master answers Command and ForgetCommand on the master node.
@@ -146,7 +146,10 @@ func (m *Master) All() (reports []Report) {
 }
 
 // Report returns the report on the named node.
-func (m *Master) Report(name string) Report { return m.withEphemeral([]Report{m.reportOn(name)})[0] }
+func (m *Master) Report(name string) Report {
+	reports := []Report{m.reportOn(name)}
+	return m.withEphemeral(reports)[0]
+}
 
 func (m *Master) reportOn(name string) Report {
 	r := m.cfg.Registry()
@@ -186,7 +189,7 @@ func (m *Master) reportSelf(registry Registry, verdict clockVerdict) Report {
 	if e := FindElection(m.cfg.Components); e != nil {
 		r.Witnesses = e.witnesses
 	}
-	if m.cfg.Remark != nil {
+	if m.cfg.Remark != nil { // while the disk hangs, the report goes without a remark
 		r.Remark, _ = diskwatch.Call(m.cfg.Cluster.Disks, &m.remarkGuard, diskwatch.Moment, m.cfg.Remark)
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)

@@ -19,7 +19,7 @@ const RoundInterval = 2 * time.Second
 func (m *Master) Round(ctx context.Context) Assessment {
 	reports := m.All()
 	requests := m.assignDuties(reports)
-	m.tellLeads(requests)
+	m.shareLeads(requests)
 	m.addWorkersConditions(ctx, reports, m.name, requests)
 	m.noteTakers(reports)
 
@@ -90,12 +90,13 @@ func (m *Master) muteness() *muteness {
 	return nil
 }
 
-// shorten cuts a text so that two of them fit into a request of fanout.MaxRequest bytes.
+// shorten cuts a text so that a detail and a remedy together fit into a request of fanout.MaxRequest bytes.
 func shorten(text string) string {
 	const limit = 250
 	for cut := limit; ; cut /= 2 {
 		short := logging.Shorten(text, cut)
-		if encoded, _ := json.Marshal(short); len(encoded) <= limit+len(`"…"`) { // a string can be encoded
+		encoded, _ := json.Marshal(short) // can't fail for a string
+		if len(encoded) <= limit+len(`"…"`) {
 			return short
 		}
 	}
@@ -103,7 +104,9 @@ func shorten(text string) string {
 
 func (m *muteness) finding() Finding {
 	detail := "The master " + m.Master + " reports: " + m.Cause + ". All alerts about the cluster wait until that ends."
-	return FindingOf(MasterMute.With(strings.TrimSpace(detail+" "+m.Detail), cmp.Or(m.Remedy, "Run 'testudo doctor' on the master.")))
+	detail = strings.TrimSpace(detail + " " + m.Detail)
+	remedy := cmp.Or(m.Remedy, "Run 'testudo doctor' on the master.")
+	return FindingOf(MasterMute.With(detail, remedy))
 }
 
 // Duty says which of its problems a worker must turn into alerts, because no master does.

@@ -72,7 +72,7 @@ func NewWorker(cfg WorkerConfig) *Worker {
 func (w *Worker) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(protocol.Feature)
 	// The request overtakes the others, whose handlers may be stuck behind the worker's disk.
-	mux.HandleLateControl(protocol.NodeCommand, session.InBackground(maxOpen, fanout.MaxRequest, w.conditions))
+	mux.HandleLateControl(protocol.NodeCommand, session.InBackground(maxOpenRequests, fanout.MaxRequest, w.conditions))
 	return w.calls.Track(s)
 }
 

@@ -72,8 +72,8 @@ func (m *Master) publish(e *edition) {
 	m.changed.Notify()
 }
 
-// forPlainWorkers returns a set without the settings that only a master needs. Other credentials than
-// a master's secrets stay even if no setting names them, because a worker's overrides may.
+// forPlainWorkers returns a set without the settings that only a master needs. Except for the master's
+// secrets, credentials stay even if no setting names them, because a worker's overrides may.
 func (m *Master) forPlainWorkers(full Set) Set {
 	plain := maps.Clone(full)
 	plain[config.ConfPath] = localsettings.WithoutHAProxy(plain[config.ConfPath])
@@ -83,7 +83,7 @@ func (m *Master) forPlainWorkers(full Set) Set {
 }
 
 // dropMastersSecrets removes the client secret for single sign-on and the heartbeat's URL from set. It
-// finds their files through the settings in earlier, and keeps one if a setting in set still names it.
+// finds their files through the settings in earlier, and keeps a file that a setting in set still names.
 func (m *Master) dropMastersSecrets(set, earlier Set) {
 	needed, _ := m.credentials(set)
 	values := earlier.values()

@@ -127,8 +127,8 @@ func (m *Mux) HandleControl(command string, h Handler) {
 // HandleLate registers a handler that replies asynchronously.
 func (m *Mux) HandleLate(command string, h LateHandler) { m.add(command, route{late: h}) }
 
-// HandleLateControl is like HandleLate, but the request overtakes as with HandleControl. h itself must
-// not block.
+// HandleLateControl is like HandleLate, but the request overtakes other requests, as with HandleControl.
+// h must not block.
 func (m *Mux) HandleLateControl(command string, h LateHandler) {
 	m.add(command, route{late: h, control: true})
 }
