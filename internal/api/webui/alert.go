@@ -149,8 +149,8 @@ func (p *alertPage) Country() *link {
 	return &link{cmp.Or(name, code), p.List.Filter.With("query", alertquery.Term("country", code))}
 }
 
-// AgentPath returns the URL of the alert's agent or device. A removed agent has no view, so that
-// URL lists its alerts.
+// AgentPath returns the URL of the alert's agent or device. A removed agent has no view, so its
+// URL leads to its alerts.
 func (p *alertPage) AgentPath() string {
 	if device := p.values[alertquery.AgentDevice]; len(device) > 0 {
 		return sourcesPath(device[0])

@@ -38,7 +38,7 @@ type groupsData struct {
 type groupRow struct {
 	Name      string `json:"name"`
 	Agents    int    `json:"count"`
-	Ephemeral string `json:"ephemeral"` // after which time its agents are removed; empty for an ordinary group
+	Ephemeral string `json:"ephemeral"` // the time until a silent agent is removed; empty for an ordinary group
 	Files     []fileRow
 }
 

@@ -101,7 +101,7 @@ func (f *expiryFlag) UnmarshalText(text []byte) (err error) {
 	return err
 }
 
-// describe returns a line that says what holds for a group with this expiry.
+// describe returns a line that explains the effect of the expiry on a group.
 func (f *expiryFlag) describe(group string) string {
 	if f.Expiry == 0 {
 		return "Group " + group + " isn't ephemeral: its agents raise an alert when they fall silent, and stay.\n"

@@ -30,7 +30,8 @@ const (
 // rechecks spaces the checks of a loss. They repeat, because its node may still be uploading.
 var rechecks = retry.Policy{First: 2 * time.Second, Max: time.Hour}
 
-// longestPause stretches rechecks.Max up to a day for an old loss, because stores charge for each request.
+// longestPause returns the longest time between two checks of a loss. It grows with the loss's age from
+// rechecks.Max to a day, because stores charge for each request.
 func longestPause(l alertbucket.Lost) time.Duration {
 	const ageFactor = 8
 	age := time.Since(time.UnixMilli(l.Until))
@@ -44,7 +45,7 @@ type verdict struct {
 	pause time.Duration
 
 	isProven   bool      // a check has succeeded
-	wholeSince time.Time // since when this master knows that the bucket has all of the loss
+	wholeSince time.Time // when this master first found all of the loss in the bucket
 }
 
 // lossIn is a loss, and the bucket that may have its alerts.

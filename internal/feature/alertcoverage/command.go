@@ -14,7 +14,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Command lists the periods whose alerts are gone and the outages, or accepts them.
+// Command lists or accepts the outages, and the periods whose alerts are gone.
 var Command = operator.Command[Request, Report]{Name: "t_gaps", OnWorker: operator.Relayed}
 
 // Request is the argument of Command. The zero value only lists.
@@ -138,7 +138,7 @@ func (m *Master) publish(all records) {
 // These gaps are no problem, because a node leaves at an operator's request.
 func (m *Master) Remark() string {
 	rest, isChecked := m.unsaved(m.current())
-	if !isChecked { // the bucket probably has them
+	if !isChecked { // the bucket probably has the unchecked losses
 		return m.cfg.Outages.Remark()
 	}
 	return strings.TrimSpace(m.describeOpen(rest, alertsearch.Left) + " " + m.cfg.Outages.Remark())

@@ -11,8 +11,8 @@ import (
 // This file bounds the records of the nodes that have left.
 
 const (
-	// Of the losses that the bucket has whole, the newest keptUploaded stay. An older one goes after
-	// overviewTime, when the bucket's overview tells searches of it.
+	// The master keeps the newest keptUploaded of the fully uploaded losses. It drops an older loss after
+	// overviewTime, because by then the bucket's overview leads searches to its alerts.
 	keptUploaded = 64
 	overviewTime = 2 * time.Hour
 
@@ -44,21 +44,22 @@ func (m *Master) changeOthers(change func(*record)) {
 	m.records[otherNodes] = others
 }
 
-// uploadedLoss is a loss of a node that has left, which the bucket has whole.
+// uploadedLoss is a former node's loss whose alerts are all in the bucket.
 type uploadedLoss struct {
 	loss
 	node  string
 	since time.Time // see verdict.wholeSince
 }
 
-// uploadedLosses returns such losses, the oldest first. The caller holds m.mu.
+// uploadedLosses returns each uploadedLoss, the oldest first. The caller holds m.mu.
 func (m *Master) uploadedLosses() (found []uploadedLoss) {
 	m.verdicts.mu.Lock()
 	defer m.verdicts.mu.Unlock()
 	for node, r := range m.records {
 		for _, l := range r.Losses {
-			in, _ := m.inBucket(node, l)
-			if since := m.verdicts.byLoss[in].wholeSince; l.Cause == alertsearch.Left && !since.IsZero() {
+			in, _ := m.inBucket(node, l) // a loss that no bucket can have has no verdict
+			since := m.verdicts.byLoss[in].wholeSince
+			if l.Cause == alertsearch.Left && !since.IsZero() {
 				found = append(found, uploadedLoss{l, node, since})
 			}
 		}
@@ -67,7 +68,7 @@ func (m *Master) uploadedLosses() (found []uploadedLoss) {
 	return found
 }
 
-// dropUploaded replaces the older losses that the bucket has whole by one span. That span is a loss
+// dropUploaded replaces the older of the fully uploaded losses with one span. That span counts as a loss
 // while the cluster has no bucket. The caller holds m.mu.
 func (m *Master) dropUploaded() {
 	found := m.uploadedLosses()
@@ -79,12 +80,16 @@ func (m *Master) dropUploaded() {
 	}
 
 	others := m.records[otherNodes]
+	if others == nil || others.Uploaded == (span{}) {
+		return
+	}
 	isUploaded := func(l loss) bool { return l.IsUploaded }
-	switch {
-	case others == nil || others.Uploaded == span{}:
-	case m.cfg.Bucket.Reader() != nil:
+	if m.cfg.Bucket.Reader() != nil {
 		m.records[otherNodes] = others.without(isUploaded)
-	case !slices.ContainsFunc(others.Losses, isUploaded) && !isExpired(others.Uploaded.Until, m.cfg.Catalogue.horizon(m.cfg.Catalogue.keepDays())):
+		return
+	}
+	horizon := m.cfg.Catalogue.horizon(m.cfg.Catalogue.keepDays())
+	if !slices.ContainsFunc(others.Losses, isUploaded) && !isExpired(others.Uploaded.Until, horizon) {
 		m.changeOthers(func(r *record) {
 			r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left, IsUploaded: true})
 		})
@@ -102,8 +107,8 @@ func (all records) archivesCaveat() alertsearch.Caveat {
 	return alertsearch.Caveat{Text: text, Until: period.Until}
 }
 
-// limitFormer deletes the records of former nodes without losses, and joins the oldest of the
-// others if there are too many. The caller holds m.mu.
+// limitFormer deletes the records of former nodes without losses. If too many remain, it joins the oldest
+// under the name otherNodes. The caller holds m.mu.
 func (m *Master) limitFormer(expected map[string]bool) {
 	all := m.records
 	var former []string
@@ -126,8 +131,8 @@ func (m *Master) limitFormer(expected map[string]bool) {
 	}
 }
 
-// joinWithOthers moves the losses of a former node to otherNodes. It waits for the verdicts, because
-// no bucket is asked about those. The caller holds m.mu.
+// joinWithOthers moves the losses of a former node to otherNodes. It does nothing until each loss has a verdict,
+// because the master never looks for the losses of otherNodes in the bucket. The caller holds m.mu.
 func (m *Master) joinWithOthers(node string) {
 	whole := m.records[node]
 	rest, isChecked := m.unsavedOf(node, whole)

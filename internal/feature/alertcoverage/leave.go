@@ -14,7 +14,7 @@ import (
 	"testudo/internal/installation/identity"
 )
 
-// This file decides whether a node can leave without taking alerts along.
+// This file decides whether a node can leave without a loss of alerts.
 
 // Seal says that the node will write no further alert.
 func (c *Catalogue) Seal() {
@@ -37,7 +37,7 @@ func (m *Master) TakeFinalReport(ctx context.Context, s *session.Session) error 
 	return errors.New("it is still writing alerts")
 }
 
-// CheckUploaded returns nil if the bucket has all alerts that a node would take along now. Otherwise
+// CheckUploaded returns nil if the bucket has all alerts that would be lost if the node left now. Otherwise
 // the error completes "It can't leave, because".
 func (m *Master) CheckUploaded(ctx context.Context, node string) error {
 	m.followRoster()
@@ -45,7 +45,8 @@ func (m *Master) CheckUploaded(ctx context.Context, node string) error {
 	if r == nil {
 		return errors.New("the master has no record of its alerts")
 	}
-	losses := slices.DeleteFunc(r.left(time.Now().UnixMilli()).Losses, func(l loss) bool { return slices.Contains(r.Losses, l) })
+	isLostAlready := func(l loss) bool { return slices.Contains(r.Losses, l) }
+	losses := slices.DeleteFunc(r.left(time.Now().UnixMilli()).Losses, isLostAlready)
 	var checks errgroup.Group
 	checks.SetLimit(checksAtOnce)
 	for _, l := range losses {
@@ -80,7 +81,7 @@ func (m *Master) HasMarkedLeft(ctx context.Context, node string, key identity.Fi
 }
 
 // HadLeft reports whether the stored records show that a node doesn't belong to the cluster. It is
-// false if there are none, or some may be missing.
+// false if no records are stored, or if some may be missing.
 func (m *Master) HadLeft(ctx context.Context, node string) bool {
 	isWhole := m.caveat(ctx).Text == ""
 	m.saving.Lock()

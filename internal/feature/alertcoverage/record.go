@@ -187,8 +187,8 @@ func (r *record) endOfLoss(n *findings) int64 {
 	return end
 }
 
-// lossOf returns the loss of one of r.Files. The newest file may have grown unseen after a report that
-// wasn't final, until the node stopped or else until end.
+// lossOf returns the loss of one of r.Files. Unless the last report was final, the newest file may
+// have grown unseen, until the node stopped or else until end.
 func (r *record) lossOf(i int, cause alertsearch.Cause, end int64) loss {
 	f := r.Files[i]
 	l := loss{File: f, From: min(f.First, f.Last.Time), Until: max(f.First, f.Last.Time), Cause: cause}

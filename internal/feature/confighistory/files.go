@@ -117,7 +117,8 @@ func (f *Files) write(name string, content []byte) error {
 		err := f.Home.Remove(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
-		} else if err != nil || isImported(name) {
+		}
+		if err != nil || isImported(name) {
 			return err
 		}
 		return openfile.Sync(f.Home.OpenFile, path.Dir(name))

@@ -29,8 +29,8 @@ type record struct {
 	Last     Saved     `json:"last,omitzero"`
 	Restored time.Time `json:"restored,omitzero"`
 
-	// Earlier holds the dates of the backups before Last. If the clock was ahead, such a date comes
-	// later. That old backup then looks like the newest, so another one is due.
+	// Earlier holds the dates of the backups before Last. If the clock was ahead, one of them is in the
+	// future. When that date comes, the old backup looks like the newest, so a new backup is due.
 	Earlier []time.Time `json:"earlier,omitempty"`
 }
 
@@ -76,7 +76,8 @@ func (r record) isDue(settings config.DailyBackup, now time.Time) bool {
 	lastDue := settings.LastDue(now)
 	isCurrent := func(t time.Time) bool { return !t.Before(lastDue) && t.Before(now.Add(time.Hour)) }
 	hasCome := func(t time.Time) bool { return t.After(r.Last.Made) && !t.After(now) }
-	return !isCurrent(r.Last.Made) && !isCurrent(r.Restored) || slices.ContainsFunc(r.Earlier, hasCome)
+	hasCurrent := isCurrent(r.Last.Made) || isCurrent(r.Restored)
+	return !hasCurrent || slices.ContainsFunc(r.Earlier, hasCome)
 }
 
 // NoteRestore makes the stopped node in dir wait for the time of the next backup. Otherwise an old

@@ -86,8 +86,8 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 	return nil
 }
 
-// snapshot asks all nodes for their tables. It leaves out the sources of removed agents, which nodes
-// list for days, so that they don't take the room of living ones.
+// snapshot asks all nodes for their tables. It leaves out the sources of removed agents. Nodes list
+// them for days, and they would use up the quota of existing agents' sources.
 func (m *Master) snapshot(ctx context.Context) *snapshot {
 	c := takeSnapshot(ctx, m.Cluster, m.answer)
 	for id, s := range c.sources {

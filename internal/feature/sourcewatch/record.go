@@ -54,7 +54,7 @@ type record struct {
 	IsSuccessor bool `json:"successor,omitempty"` // it has replaced another source, and can replace no second one
 
 	quiet    time.Duration // since the last line, or since this master has begun
-	orphaned time.Duration // for how long its agent, or the node whose log it is, hasn't existed
+	orphaned time.Duration // since the removal of its agent, or of the node that has the log
 }
 
 func (r *record) pause() time.Duration { return max(r.Pauses[0], r.Pauses[1]) }

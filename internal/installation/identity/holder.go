@@ -97,7 +97,7 @@ func Exists(dir string) bool {
 	return err == nil
 }
 
-// HasLeft reports whether the home dir is that of an ephemeral worker that has left its cluster.
+// HasLeft reports whether the home dir belongs to an ephemeral worker that has left its cluster.
 func HasLeft(dir string) bool {
 	h, _ := Open(dir) // the node reports a damaged identity
 	own, _ := h.Identity()
@@ -179,7 +179,8 @@ func (h *Holder) Changed() <-chan struct{} {
 func (h *Holder) Save(i Identity) error {
 	h.saving.Lock()
 	defer h.saving.Unlock()
-	if old := h.load(); old != nil && old.HasLeft && bytes.Equal(old.Seed, i.Seed) { // a renewal has crossed the leaving
+	old := h.load()
+	if old != nil && old.HasLeft && bytes.Equal(old.Seed, i.Seed) { // a concurrent renewal mustn't clear the flag
 		i.HasLeft = true
 	}
 	next, err := i.parse()

@@ -77,7 +77,8 @@ func Load(dir string) (Waits, error) {
 			return false
 		}
 		clock, _ := trustedtime.Load(dir) // the node reports the error
-		return !clock.Cutoff(period).Before(w.Until.Add(-period))
+		began := w.Until.Add(-period)
+		return !clock.Cutoff(period).Before(began)
 	}
 	return slices.DeleteFunc(s.Waits, isOver), nil
 }

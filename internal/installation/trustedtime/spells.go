@@ -9,14 +9,14 @@ import (
 
 // change is a jump in the history of a Clock.
 type change struct {
-	From time.Time     `json:"from"` // the latest time that the clock can have shown before it
-	To   time.Time     `json:"to"`   // the earliest time that it can have shown after it
+	From time.Time     `json:"from"` // the latest time that the clock can have shown before the jump
+	To   time.Time     `json:"to"`   // the earliest time that the clock can have shown after the jump
 	Size time.Duration `json:"size"`
 	// IsStep says that the clock was set. Otherwise the node may just have been down.
 	IsStep bool `json:"step,omitempty"`
 }
 
-// remember adds a jump to the history. A full history forgets its smallest one.
+// remember adds a jump to the history. A full history drops its smallest jump.
 func (c *Clock) remember(next change) {
 	if next.Size.Abs() < minJump {
 		return
@@ -40,14 +40,14 @@ func (c *Clock) changes() []change {
 	return slices.Clone(c.history)
 }
 
-// Spell is a stretch in which the wall clock was wrong.
+// Spell is a period in which the wall clock was wrong.
 type Spell struct {
 	From, To time.Time     // as the clock showed them; From is zero if the spell has no known start
 	Off      time.Duration // positive if the clock was ahead
 }
 
-// Spells returns the stretches in which the wall clock was wrong, the latest first. lead is how far
-// it is ahead now. After a pause of its machine, a node can't tell that its clock wasn't behind.
+// Spells returns the periods in which the wall clock was wrong, the latest first. lead is how far the
+// clock is ahead now. A pause of the machine looks like a clock that was behind until then.
 func (c *Clock) Spells(lead time.Duration) (spells []Spell) {
 	s := Spell{To: time.Now().Round(0), Off: lead}
 	for _, j := range slices.Backward(c.changes()) {
@@ -73,10 +73,10 @@ func (j change) offBefore(after time.Duration) time.Duration {
 	return after
 }
 
-// Cutoff returns a time before which all of this node's stamps are surely older than age. Jumps on
-// probation don't count towards the age, and stamps from a clock that was behind count from their true time.
+// Cutoff returns a time before which all of this node's timestamps are surely older than age. Jumps on
+// probation don't count towards the age. A timestamp from a clock that was behind counts from its true time.
 func (c *Clock) Cutoff(age time.Duration) time.Time {
-	now, _, lead := c.doubts()
+	now, _, lead := c.uncertainty()
 	limit := now.Add(-age)
 	cutoff := limit
 	for _, j := range slices.Backward(c.forwardJumps()) {
@@ -88,7 +88,7 @@ func (c *Clock) Cutoff(age time.Duration) time.Time {
 		cutoff = byOthers
 	}
 	for _, s := range c.Spells(0) {
-		first := limit.Add(s.Off) // the spell's stamp for limit
+		first := limit.Add(s.Off) // what the wrong clock showed at limit
 		if first.Before(s.From) {
 			first = s.From
 		}
@@ -99,7 +99,7 @@ func (c *Clock) Cutoff(age time.Duration) time.Time {
 	return cutoff
 }
 
-// StepTimes returns what the wall clock showed just before and just after each time that it was set.
+// StepTimes returns the readings of the wall clock just before and just after each step.
 func (c *Clock) StepTimes() (times []time.Time) {
 	for _, j := range c.changes() {
 		if j.IsStep {
@@ -109,7 +109,7 @@ func (c *Clock) StepTimes() (times []time.Time) {
 	return times
 }
 
-// Age returns the least time that has passed since this cluster made a stamp. A stamp in the future
+// Age returns the least time that has passed since this cluster made a timestamp. A future timestamp
 // counts from the time when the clock was ahead, or else from the node's start.
 func (c *Clock) Age(stamp time.Time) time.Duration {
 	now := time.Now().Round(0)
@@ -137,7 +137,7 @@ func (c *Clock) Age(stamp time.Time) time.Duration {
 	return age
 }
 
-// Describe words the error of a clock, as in "2 days behind".
+// Describe returns the error of a clock in words, such as "2 days behind".
 func Describe(off time.Duration) string {
 	const day = 24 * time.Hour
 	unit, name := time.Second, "seconds"

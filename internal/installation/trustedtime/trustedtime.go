@@ -31,7 +31,7 @@ const (
 	// MaxProbation is the longest that a node must run before it trusts a jump.
 	MaxProbation = 7 * 24 * time.Hour
 
-	minJump  = time.Minute // a smaller one, such as a restart, is trusted at once
+	minJump  = time.Minute // a smaller jump, such as a restart, is trusted at once
 	maxJumps = 64
 
 	saveInterval = 10 * time.Minute // after a crash, the unsaved time counts as a jump
@@ -56,7 +56,8 @@ type saved struct {
 
 var file = statefile.File[saved]{Name: layout.TrustedTime, Mode: 0o640, Version: version}
 
-// Clock brackets the true time. A nil Clock trusts the wall clock. It is safe for concurrent use.
+// Clock gives a lower and an upper bound for the true time. A nil Clock trusts the wall clock.
+// It is safe for concurrent use.
 type Clock struct {
 	started time.Time
 
@@ -69,8 +70,8 @@ type Clock struct {
 	stepped time.Duration // the sum of the steps that Run hasn't seen
 }
 
-// Load returns the Clock of the home dir. Without a usable file, it trusts the present date.
-// The error only explains that, and the Clock is never nil.
+// Load returns the Clock of the home dir. Without a usable file, the Clock trusts the present date.
+// The Clock is never nil; the error only says why the file is unusable.
 func Load(dir string) (*Clock, error) {
 	c := &Clock{started: time.Now(), read: time.Now()}
 	s, err := statefile.LoadFrom(dir, file)
@@ -84,9 +85,11 @@ func Load(dir string) (*Clock, error) {
 	return c, nil
 }
 
-// resume continues an earlier run.
+// resume continues an earlier run. The time since its last save is a jump. The jump counts as a step if it goes
+// back, or if its size is near the amount by which the clock was behind.
 func (c *Clock) resume(s saved) {
-	c.jumps, c.history = s.Jumps, s.History
+	c.jumps = s.Jumps
+	c.history = s.History
 	size := c.read.Round(0).Sub(s.Wall)
 	behind := -min(c.unproven(), s.Lead)
 	isCorrection := size > behind/2 && size < 2*behind
@@ -99,33 +102,15 @@ func (c *Clock) resume(s saved) {
 	c.add(size)
 }
 
-// Jumped returns the Clock of a node that starts now, and has last run some time ago by its wall
-// clock. It is for tests.
-func Jumped(by time.Duration) *Clock {
-	c := &Clock{started: time.Now(), read: time.Now()}
-	c.resume(saved{Wall: c.read.Round(0).Add(-by)})
-	return c
-}
-
-// Stepped returns the Clock of a running node whose wall clock has shown another time for a while,
-// and is set to the present time now. off is positive if it was ahead. It is for tests.
-func Stepped(off, lasted time.Duration) *Clock {
-	c := &Clock{started: time.Now(), read: time.Now().Round(0).Add(off - lasted)}
-	c.pass(0, off)
-	c.read = time.Now()
-	c.pass(0, -off)
-	return c
-}
-
 // Earliest returns the earliest that the true time can be. It is time.Now, unless the wall clock may be ahead.
 func (c *Clock) Earliest() time.Time {
-	now, unproven, lead := c.doubts()
+	now, unproven, lead := c.uncertainty()
 	return now.Add(-max(unproven, lead, 0))
 }
 
 // Latest returns the latest that the true time can be. It is time.Now, unless the wall clock may be behind.
 func (c *Clock) Latest() time.Time {
-	now, unproven, lead := c.doubts()
+	now, unproven, lead := c.uncertainty()
 	return now.Add(-min(unproven, lead, 0))
 }
 
@@ -135,7 +120,7 @@ func (c *Clock) HasPassed(t time.Time) bool { return !c.Earliest().Before(t) }
 
 // Unproven returns the sum of the jumps that are on probation.
 func (c *Clock) Unproven() time.Duration {
-	_, unproven, _ := c.doubts()
+	_, unproven, _ := c.uncertainty()
 	return unproven
 }
 
@@ -151,8 +136,8 @@ func (c *Clock) SetLead(lead time.Duration) {
 	c.lead = lead
 }
 
-// doubts returns the wall clock, the sum of the jumps on probation, and the lead.
-func (c *Clock) doubts() (now time.Time, unproven, lead time.Duration) {
+// uncertainty returns the wall clock, the sum of the jumps on probation, and the lead.
+func (c *Clock) uncertainty() (now time.Time, unproven, lead time.Duration) {
 	if c == nil {
 		return time.Now().Round(0), 0, 0
 	}
@@ -205,7 +190,7 @@ func (c *Clock) pass(elapsed, step time.Duration) {
 	}
 }
 
-// add puts a jump on probation, as far as it doesn't cancel earlier ones.
+// add cancels a jump against earlier jumps in the other direction, and puts the remainder on probation.
 func (c *Clock) add(size time.Duration) {
 	if size.Abs() < minJump {
 		return
@@ -220,14 +205,15 @@ func (c *Clock) add(size time.Duration) {
 		isOutweighed := isOpposite && last.Size.Abs() > size.Abs()
 		size += last.Size
 		if isOutweighed {
-			c.keep(size, last.Wait)
+			c.appendJump(size, last.Wait)
 			return
 		}
 	}
-	c.keep(size, MaxProbation)
+	c.appendJump(size, MaxProbation)
 }
 
-func (c *Clock) keep(size, maxWait time.Duration) {
+// appendJump puts a jump on probation for as long as its size, but at most for maxWait. It ignores a small jump.
+func (c *Clock) appendJump(size, maxWait time.Duration) {
 	if size.Abs() >= minJump {
 		c.jumps = append(c.jumps, jump{At: c.read.Round(0), Size: size, Wait: min(size.Abs(), maxWait)})
 	}
@@ -252,7 +238,7 @@ func (c *Clock) Run(ctx context.Context, home confine.Dir, log *slog.Logger) err
 				"Can't save the time; after a restart, expired data may be deleted later than usual.", slog.Any("error", err))
 		}
 	}
-	_ = c.save(home) // otherwise the next run sees a longer jump
+	_ = c.save(home) // after a failure, the next run only sees a longer jump
 	return nil
 }
 

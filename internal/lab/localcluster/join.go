@@ -53,7 +53,9 @@ func (n *Node) runCommand(ctx context.Context, input string, args []string, run 
 	cmd.Env = append(environment(), n.env...)
 	n.mu.Unlock()
 	var out, problem bytes.Buffer
-	cmd.Args[0], cmd.Stdin, cmd.Stderr = "testudo", strings.NewReader(input), &problem
+	cmd.Args[0] = "testudo"
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stderr = &problem
 	cmd.Stdout = &out
 	err := run(cmd)
 	if err != nil {

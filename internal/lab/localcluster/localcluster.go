@@ -169,7 +169,7 @@ func (c *Cluster) plan() ([]*Node, error) {
 	return nodes, nil
 }
 
-// newWorker returns a node that uses the first portsPerNode of own.
+// newWorker returns a worker that listens on the first portsPerNode ports in own.
 func (c *Cluster) newWorker(name string, clusterPort int, own []int) *Node {
 	n := &Node{
 		Name: name, Role: "worker", Port: clusterPort, ElectionPort: own[0],

@@ -82,8 +82,8 @@ func (a *Admin) AddGroup(ctx context.Context, name string) (dir string, err erro
 	return filepath.Join(a.node.Where, layout.SharedDir, name), err
 }
 
-// createGroup creates a group's directory. A stopped node may never see that the group is new, so the
-// removed agents of an earlier group with this name leave it now.
+// createGroup creates a group's directory. A stopped node may never notice that the group is new. So createGroup
+// then drops the name from the last groups of removed agents, which were in an earlier group of that name.
 func (a *Admin) createGroup(ctx context.Context, root confine.Dir, name string) error {
 	if err := groups.Create(root, name); err != nil {
 		return err
@@ -95,15 +95,15 @@ func (a *Admin) createGroup(ctx context.Context, root confine.Dir, name string) 
 	return nil
 }
 
-// dropGroupRow takes a removed group out of a running node's database. The node would do that a moment
-// later, but not if the group is added again first. removal is the result of groups.Remove.
+// dropGroupRow deletes a removed group from a running node's database. The node would do that a moment
+// later, but not if the group is added again first. removal is the error of groups.Remove.
 func (a *Admin) dropGroupRow(ctx context.Context, name string, removal error) {
 	if removal != nil && !errors.Is(removal, groups.ErrFilesLeft) {
 		return
 	}
 	if conn, err := wdb.ConnectHome(ctx, a.node.Where); err == nil {
 		defer conn.Close()
-		_ = conn.Do(ctx, "global delete-group "+name) // the node makes up for a failure
+		_ = conn.Do(ctx, "global delete-group "+name) // after a failure, the node deletes the row later
 	}
 }
 
@@ -163,7 +163,7 @@ func (a *Admin) wayToGroups(ctx context.Context) (ctl.Way, error) {
 	return way, err
 }
 
-// editGroup changes a path of a group, and tells a running master's history that a command did.
+// editGroup calls edit, and tells a running master's history that a command has changed the path changed.
 func (a *Admin) editGroup(ctx context.Context, name, changed string, edit func(root confine.Dir, name string) error) error {
 	root, err := home.Open(a.node.Where)
 	if err != nil {

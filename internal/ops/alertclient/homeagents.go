@@ -20,7 +20,7 @@ import (
 // a user who may read all agents. It reads them only for a query that names a group.
 type homeAgents struct {
 	dir      string
-	resolver atomic.Pointer[removedagents.Resolver] // nil until then
+	resolver atomic.Pointer[removedagents.Resolver] // nil until Visible has read the files
 }
 
 // memberships holds the groups of each agent. It implements removedagents.Rows.

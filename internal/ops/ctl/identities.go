@@ -32,10 +32,11 @@ func (c *Client) Identities(ctx context.Context, request authority.Request) (rep
 func InvitationsTable(list []authority.Invitation, now time.Time, width int) string {
 	rows := make([][]string, len(list))
 	for i, v := range list {
-		left, usedBy := strconv.Itoa(v.Left()), cmp.Or(strings.Join(v.UsedBy, ", "), "-")
+		left := strconv.Itoa(v.Left())
 		if v.Uses == authority.Unlimited {
 			left = "any"
 		}
+		usedBy := cmp.Or(strings.Join(v.UsedBy, ", "), "-")
 		if v.Earlier > 0 {
 			usedBy += fmt.Sprintf(" and %d earlier", v.Earlier)
 		}

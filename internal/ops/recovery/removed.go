@@ -11,8 +11,8 @@ import (
 	"testudo/internal/ops/backup"
 )
 
-// withVanishingAgents adds the home's agents that the backup lacks to some records of
-// removedagents.State. The restore removes these agents, but keeps their alerts.
+// withVanishingAgents returns the records of removedagents.State, plus a record for each agent of the home that
+// the backup lacks. The restore removes these agents, but keeps their alerts.
 func withVanishingAgents(ctx context.Context, records ledger.Records, dir string, b *backup.Contents) ledger.Records {
 	reader, err := agentreader.Open(ctx, dir)
 	if err != nil {
@@ -22,7 +22,8 @@ func withVanishingAgents(ctx context.Context, records ledger.Records, dir string
 
 	restored := agentsIn(b.Keys)
 	var vanishing []removedagents.Agent
-	_, _ = reader.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error { // it may be damaged likewise
+	// A damaged database mustn't stop the restore, so an error only shortens the list.
+	_, _ = reader.List(ctx, agentreader.Filter{}, func(a agentreader.Agent) error {
 		id, err := agent.ParseID(a.ID)
 		if err == nil && id != agent.Manager && !restored[a.ID+" "+a.Name] {
 			vanishing = append(vanishing, removedagents.Agent{ID: id, Name: agent.HashName(a.Name), Groups: strings.Join(a.Groups, ",")})

@@ -63,7 +63,7 @@ func (f *Folder) List(ctx context.Context) (all []Stored, _ error) {
 
 // Newest returns the latest backup, and prefers those that have a master's state. It fails if they
 // come from several clusters: after the loss of all disks, the latest is that of an empty one. It
-// also fails if some are dated in the future.
+// also fails if some, but not all, are dated in the future.
 func (f *Folder) Newest(ctx context.Context) (Stored, error) {
 	all, err := f.List(ctx)
 	if err != nil {

@@ -40,7 +40,7 @@ func (r *runner) inherit() (err error) {
 }
 
 // prepareStop makes the sockets of a running node outlive it, if a restart follows. Otherwise an
-// ephemeral worker leaves. process has ended if the process must exit.
+// ephemeral worker leaves the cluster. process has ended if the process must exit.
 func (r *runner) prepareStop(process context.Context, built node.Node) {
 	ctx := context.WithoutCancel(process)
 	cfg := built.Config()

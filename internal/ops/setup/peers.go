@@ -40,7 +40,7 @@ type Peer struct {
 	Hosts   []string // the names of all master-eligible nodes
 	Mounted mounted.Dirs
 
-	EphemeralWorkers bool // only a master-eligible node may ask for that
+	EphemeralWorkers bool // allowed only on a master-eligible node
 
 	Notice func(line string)   // receives news for the operator
 	Joined func(*Joined) error // called when the node has got an identity
@@ -48,7 +48,7 @@ type Peer struct {
 	address     string   // its own entry of Hosts; empty for a plain worker
 	others      []string // HOST:PORT of the other entries
 	isFirst     bool
-	hasLeft     bool                 // the home is that of an ephemeral worker that has left
+	hasLeft     bool                 // the home belongs to an ephemeral worker that has left
 	invitations []*identity.Standing // its own first
 }
 

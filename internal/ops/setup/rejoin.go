@@ -49,8 +49,8 @@ func cantRejoin(cause error) error {
 		"run 'testudo ctl invite --ephemeral' on the master, and give the token to 'testudo join --again --token-file -' here", cause)
 }
 
-// savedToken returns the token in the home's identity. The masters may have moved since it was made,
-// so it also gets the addresses that the home knows.
+// savedToken returns the token in the home's identity. The masters may have moved since the invitation,
+// so savedToken adds the addresses that the home knows.
 func savedToken(dir string) (identity.Token, error) {
 	holder, err := identity.Open(dir)
 	if err != nil {

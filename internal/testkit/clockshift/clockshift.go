@@ -1,6 +1,6 @@
-// Package clockshift sets the clocks of a test's child processes, without any right and without
+// Package clockshift sets the clocks of a test's child processes, without privileges and without
 // touching the machine's clock. The test and the child share a small file with the offsets, and the
-// child's runtime adds them to each reading. Times of files stay true. It works on Linux on amd64.
+// child's runtime adds them to each reading. File timestamps aren't shifted. It works on Linux on amd64.
 package clockshift
 
 import (

@@ -42,7 +42,7 @@ func Mount(t *testing.T, dir string) *Disk {
 func (d *Disk) mount() { d.run("mount", "-o", "loop,noatime,noinit_itable", d.image, d.dir) }
 
 // startJanitor starts a process that thaws and unmounts the disk when its input ends. That happens
-// even if the test is killed, and no process that waits for a frozen disk can end before.
+// even if the test is killed. Without the thaw, a process that waits for the frozen disk could never end.
 func (d *Disk) startJanitor() {
 	janitor := exec.Command("sh", "-c", `read -r _; fsfreeze --unfreeze "$0"; umount --lazy "$0"`, d.dir) //nolint:gosec,noctx // it must outlive the test
 	janitor.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
@@ -64,7 +64,8 @@ func (d *Disk) Freeze() { d.run("fsfreeze", "--freeze", d.dir) }
 // Thaw lets the waiting writes go on.
 func (d *Disk) Thaw() { d.run("fsfreeze", "--unfreeze", d.dir) }
 
-// CutPower drops all writes that haven't reached the disk, and mounts it again. End its users first.
+// CutPower drops all writes that haven't reached the disk, and mounts it again. Stop the processes
+// that use the disk first.
 func (d *Disk) CutPower() {
 	root, err := os.Open(d.dir)
 	check.Must(d.t, err)

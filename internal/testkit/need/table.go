@@ -172,7 +172,7 @@ var (
 	ShiftedClocks = row(Need{
 		tests:  "nodes with wrong clocks, and days that pass",
 		remedy: "run the tests on Linux on amd64",
-		find:   noPath(func() error { return unless(runtime.GOOS+runtime.GOARCH == "linuxamd64", "the machine is another") }),
+		find:   noPath(func() error { return unless(runtime.GOOS+runtime.GOARCH == "linuxamd64", "it isn't Linux on amd64") }),
 	})
 	Proc    = row(Need{tests: "examining other processes", remedy: "mount /proc", find: opens("/proc/self/cmdline")})
 	DevFull = row(Need{tests: "writes that fail", remedy: "run the tests on Linux", find: opens("/dev/full")})

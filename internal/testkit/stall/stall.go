@@ -19,7 +19,7 @@ func File(t testing.TB, path string) (release func()) {
 	t.Helper()
 	check.Must(t, syscall.Mkfifo(path+".fifo", 0o660))
 	check.Must(t, os.Rename(path+".fifo", path))
-	var otherEnd *os.File // stays open for those who have found the FIFO, but don't wait for it yet
+	var otherEnd *os.File // stays open for a writer that has looked up the FIFO, but isn't blocked yet
 	release = sync.OnceFunc(func() {
 		var err error
 		otherEnd, err = os.OpenFile(path, os.O_RDWR, 0)

@@ -133,7 +133,7 @@ func (l *Log) Record(e Entry) {
 }
 
 // Begin announces a change that is about to be made. The caller must call end with the completed
-// entry, which syncs its event. If the process dies before that, the event has the outcome Unknown.
+// entry; end syncs the event. If the process dies before that, the event has the outcome Unknown.
 func (l *Log) Begin(e Entry) (end func(Entry)) {
 	if l == nil {
 		return func(Entry) {}

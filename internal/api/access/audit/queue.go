@@ -28,7 +28,7 @@ type slot struct {
 	name string
 	file *os.File // nil before the first write
 
-	isDurable bool // Log.finish syncs it, because an answer acknowledges its login or change
+	isDurable bool // Log.finish syncs the file, because the API acknowledges the login or change
 }
 
 // write appends a line. It creates the file first if that is necessary.

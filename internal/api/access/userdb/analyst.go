@@ -27,8 +27,8 @@ func (s *Snapshot) analyst() (*Role, *Definition) {
 	return role, policy
 }
 
-// keyPolicies returns policies under which agent:read gives an agent's key only if a role other than
-// analyst grants it. They aren't stored, so they also hold for the databases of earlier releases.
+// keyPolicies returns policies that deny agents' keys, unless a role other than analyst grants agent:read
+// for the agent. The policies aren't stored, so they also apply to the databases of earlier releases.
 func keyPolicies(ofOtherRoles []rbac.Policy) []rbac.Policy {
 	policies := []rbac.Policy{{Actions: []string{rbac.ReadKey}, Resources: []string{"agent:id:*"}, Effect: "deny"}}
 	for _, p := range ofOtherRoles {

@@ -29,8 +29,8 @@ func (p Permissions) Allows(action, resource string) bool {
 	return allowed
 }
 
-// AllowsAgent is like Allows for an agent whose groups the caller knows. If its id has passed to
-// another agent, an entry that names the id can deny the action, but not allow it.
+// AllowsAgent is like Allows for an agent whose groups the caller knows. hasLostID says that the id has
+// passed to another agent. An entry that names the id can then deny the action, but not allow it.
 func (p Permissions) AllowsAgent(action, id string, groups []string, hasLostID bool) bool {
 	inGroup := func(group string) bool { return group == "*" || slices.Contains(groups, group) }
 	allowed := p.mode == Black

@@ -85,7 +85,8 @@ func (x *Changes) setExpiry(ctx context.Context, c *dapi.Call, group string, exp
 	return nil
 }
 
-// ephemeralTest returns a test for the lists of groups whose agents are ephemeral. It reads the files once for each list.
+// ephemeralTest returns a predicate that reports whether all groups in a comma-separated list are ephemeral.
+// The predicate caches its answer for each list.
 func (a *API) ephemeralTest() func(list string) bool {
 	known := map[string]bool{"": false}
 	return func(list string) bool {

@@ -14,7 +14,7 @@ type Presence struct {
 	IsActive   bool
 	KeepAlive  time.Time
 
-	IsEphemeral bool // all its groups are
+	IsEphemeral bool // all its groups are ephemeral
 }
 
 // PresenceOf returns the presence of the agents in ids that exist. It returns nil if this node

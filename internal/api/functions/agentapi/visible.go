@@ -14,7 +14,7 @@ import (
 // group. An empty group selects all agents, and the predicate is nil if every agent passes.
 // It uses a snapshot of the agents and groups, taken during this call.
 //
-// It doesn't know the groups of a removed agent, which package alertsearch adds. Such an agent passes
+// It doesn't know the groups of a removed agent; package alertsearch adds them. A removed agent passes
 // only if p allows it by its ID or by a wildcard, and no later entry of p denies a group.
 func (a *API) Visible(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID) bool, error) {
 	if group == "" && p.AllowsAll(agentRead, agentID) {

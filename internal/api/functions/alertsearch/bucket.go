@@ -39,7 +39,7 @@ var bucketUnreadable = status.Declaration{
 // A nil Bucket is off.
 type Bucket struct {
 	changed chan struct{}
-	noted   chan struct{}              // the outlines have to be read or saved
+	noted   chan struct{}              // tells Watch to read or save the outlines
 	current atomic.Pointer[openBucket] // nil if it is off
 }
 
@@ -51,7 +51,7 @@ type openBucket struct {
 	opened   time.Time
 	now      func() time.Time // tests replace it
 
-	failure   atomic.Pointer[string] // nil before the first check; "" once a check has succeeded
+	failure   atomic.Pointer[string] // why no check has succeeded yet; "" after a success, nil before the first check
 	surveying chan struct{}          // see exclusively
 	loading   sync.Once
 	outlines  outlines
@@ -117,8 +117,8 @@ func (b *Bucket) Reader() *alertbucket.Bucket {
 	return nil
 }
 
-// Watch keeps the outlines current until ctx ends, saves them in home, and reports keys that can't read.
-// It does nothing unless mayLead reports that the node is the master or can become it.
+// Watch keeps the outlines current until ctx ends, and saves them in home. It raises a problem if the bucket
+// is unreadable. It does nothing unless mayLead reports that the node is the master or can become it.
 func (b *Bucket) Watch(ctx context.Context, home confine.Dir, mayLead func() bool, health *status.Board, log *slog.Logger) {
 	due := time.NewTimer(0)
 	defer due.Stop()
@@ -142,7 +142,10 @@ func (b *Bucket) Watch(ctx context.Context, home confine.Dir, mayLead func() boo
 			}
 			continue
 		}
-		if isDue || open.outlineStale(ctx) != nil {
+		if !isDue {
+			isDue = open.outlineStale(ctx) != nil // the check reports the error
+		}
+		if isDue {
 			due.Reset(open.checkAndReport(ctx, health))
 		}
 		if err := open.saveOutlines(home); err != nil {
@@ -163,7 +166,7 @@ func (b *openBucket) checkAndReport(ctx context.Context, health *status.Board) (
 	return pause
 }
 
-// check surveys the bucket, frees what searches no longer use, and returns when to do so again.
+// check drops unused snapshots and cached answers, and surveys the bucket. It returns the pause until the next check.
 func (b *openBucket) check(ctx context.Context) (pause time.Duration, _ error) {
 	b.loadOutlines()
 	b.snapshots.dropExpired(b.now())

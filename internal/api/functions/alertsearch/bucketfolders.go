@@ -10,8 +10,8 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// This file chooses the folders of a bucketScan: those of the members, and of the former nodes that
-// matter to its period.
+// This file chooses the folders of a bucketScan. It reads the members' folders, and a former node's folder
+// only if that matters to the scan's period.
 
 // findFolders sets s.folders and s.oldest.
 func (s *bucketScan) findFolders(ctx context.Context) error {
@@ -24,13 +24,14 @@ func (s *bucketScan) findFolders(ctx context.Context) error {
 	nodes := s.chooseNodes()
 	for _, node := range sorted.Keys(nodes) {
 		held, hasAnswered := s.request.Bucket.Held[node]
-		if (held != nil || !hasAnswered) && mayMatchOn(s.filter.query, node) {
+		isUsable := held != nil || !hasAnswered // a node that has answered must say which files it has searched
+		if isUsable && mayMatchOn(s.filter.query, node) {
 			folder := alertbucket.Folder{Node: node, Archives: s.request.Archives}
 			s.folders = append(s.folders, &bucketFolder{Folder: folder, read: map[int]*bucketDay{}, supplied: map[int64]period{}})
 		}
 	}
 
-	losses := s.request.Bucket.describeLosses()
+	losses := s.request.Bucket.lossStamps()
 	inParallel(s.folders, alertbucket.Requests, func(f *bucketFolder) {
 		s.openFolder(ctx, f, nodes[f.Node], losses[f.Node])
 		s.skipExpiring(ctx, f)
@@ -66,18 +67,19 @@ func (s *bucketScan) chooseNodes() map[string]*nodeOutline {
 
 	all := s.bucket.outlines.list()
 	wanted := s.asked
-	if s.request.Rows == 0 && !s.request.readsAll() { // it only asks where the alerts begin
+	if s.request.Rows == 0 && !s.request.readsAll() { // the request asks only for the time of the oldest alert
 		wanted.Last = min(wanted.Last, endOfFirstDay(all, s.request.Archives))
 	}
 	oldestDay := 0
 	for _, n := range all {
 		_, isChosen := chosen[n.Node]
 		o := n.folder(s.request.Archives)
+		isInPeriod := o != nil && o.Period.overlaps(wanted)
+		beginsEarlier := o != nil && o.FirstDay != 0 && (oldestDay == 0 || o.FirstDay < oldestDay)
 		switch {
-		case isChosen || n.isOpen() || o != nil && o.Period.overlaps(wanted):
+		case isChosen || n.isUnbounded() || isInPeriod:
 			chosen[n.Node] = n
-		case o == nil || o.FirstDay == 0 || oldestDay != 0 && o.FirstDay >= oldestDay:
-		case mayMatchOn(s.filter.query, n.Node):
+		case beginsEarlier && mayMatchOn(s.filter.query, n.Node):
 			oldestDay = o.FirstDay
 			s.beginsOn(oldestDay)
 		}
@@ -96,22 +98,22 @@ func endOfFirstDay(all []*nodeOutline, archives bool) int64 {
 	return endOfDays([]int{first})
 }
 
-// describeLosses returns a text for each node that changes with its losses. They change if the master finds
-// that a former node has uploaded more.
-func (q *bucketRequest) describeLosses() map[string]string {
-	texts := map[string]string{}
+// lossStamps returns a fingerprint of each node's losses. It changes when the master finds that a former node
+// has uploaded more.
+func (q *bucketRequest) lossStamps() map[string]string {
+	stamps := map[string]string{}
 	for _, l := range slices.Concat(q.Known, q.Unsaved) {
-		texts[l.Node] += fmt.Sprintln(l.From.UnixMilli(), l.Until.UnixMilli())
+		stamps[l.Node] += fmt.Sprintln(l.From.UnixMilli(), l.Until.UnixMilli())
 	}
-	return texts
+	return stamps
 }
 
-// openFolder sets the snapshot and the days of a folder. n may be nil.
+// openFolder sets the snapshot and the days of a folder. n may be nil, and losses comes from lossStamps.
 func (s *bucketScan) openFolder(ctx context.Context, f *bucketFolder, n *nodeOutline, losses string) {
 	held := s.request.Bucket.Held[f.Node]
 	started, isAbsent := s.request.Bucket.Absent[f.Node]
 	var o *outline
-	if n != nil && !n.isOpen() {
+	if n != nil && !n.isUnbounded() {
 		o = n.folder(f.Archives)
 	}
 

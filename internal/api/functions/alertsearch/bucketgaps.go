@@ -46,7 +46,7 @@ func (s *bucketScan) listDay(ctx context.Context, d *bucketDay) {
 	d.objects = objects
 	isEmptied := len(objects) == 0 && err == nil // some stores keep an emptied folder
 	if isEmptied && !slices.Contains(s.heldDays(d.folder), d.date) {
-		s.bucket.snapshots.doubt(d.folder.snapshot)
+		s.bucket.snapshots.expireSoon(d.folder.snapshot)
 		s.reportHole(d.folder, periodOfDays(d.date, d.date))
 	}
 }

@@ -4,23 +4,17 @@ import (
 	"cmp"
 	"maps"
 	"math"
-	"path"
 	"slices"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertbucket"
-	"testudo/internal/analysis/notify/bucketout"
-	"testudo/internal/installation/layout"
-	"testudo/internal/platform/atomicfile"
-	"testudo/internal/platform/confine"
-	"testudo/internal/platform/statefile"
 	"testudo/internal/platform/wakeup"
 )
 
 const (
-	// maxUnwatched is for how long the master at least remembers a node that has left. After a longer time
-	// without NoteNodes, any name may have come back and left again.
+	// maxUnwatched is the least time for which the master remembers a node that has left. After a longer time
+	// without NoteNodes, any node may have come back and left again unnoticed.
 	maxUnwatched = time.Hour
 	// saveTime is the longest time between two saves, so that a crash costs little of maxUnwatched.
 	saveTime = 15 * time.Minute
@@ -38,7 +32,7 @@ type outlines struct {
 	byNode   map[string]*nodeOutline // nil until the file is loaded
 	sorted   []*nodeOutline          // see list; nil after a change
 	noted    map[string]int64        // the last argument of NoteNodes
-	watched  int64                   // its time, in milliseconds
+	watched  int64                   // the time of the last NoteNodes, in milliseconds
 	surveyed time.Time               // zero if searches must wait for a survey
 
 	isChanged bool  // since the last save
@@ -54,14 +48,14 @@ func (b *Bucket) NoteNodes(nodes map[string]int64) {
 	}
 }
 
-// note reports whether the outlines have to be read or saved.
+// note implements NoteNodes. It reports whether Watch must read or save the outlines.
 func (all *outlines) note(nodes map[string]int64, now time.Time) (hasWork bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if all.byNode == nil { // this node doesn't read the bucket, or not yet
 		return false
 	}
-	hasWork = all.endUnwatched(now)
+	hasWork = all.makeStaleIfUnwatched(now)
 	all.watched = now.UnixMilli()
 	isSaveDue := now.Sub(time.UnixMilli(all.saved)).Abs() >= saveTime
 	if isSaveDue && !all.isChanged {
@@ -84,12 +78,13 @@ func (all *outlines) note(nodes map[string]int64, now time.Time) (hasWork bool) 
 	return true
 }
 
-// setNoted makes the outline of a node stale if the node has left, or if the master has dropped its
-// losses. Those have made searches read its folder so far, whatever the outline said. It needs all.mu.
+// setNoted stores a node's value from NoteNodes. The outline becomes stale if the node has left, or if the master
+// has dropped its losses: until then, the losses made searches read the folder despite the outline. It needs all.mu.
 func (all *outlines) setNoted(node string, value int64) {
 	old := all.byNode[node]
 	isFull := old == nil && len(all.byNode) >= 2*alertbucket.MaxNodes
-	if isFull || old != nil && old.Noted == value {
+	isUnchanged := old != nil && old.Noted == value
+	if isFull || isUnchanged {
 		return
 	}
 	next := *cmp.Or(old, &nodeOutline{Node: node})
@@ -98,9 +93,9 @@ func (all *outlines) setNoted(node string, value int64) {
 	all.set(&next)
 }
 
-// endUnwatched makes all outlines stale if this node has been without news of the members for too long.
+// makeStaleIfUnwatched makes all outlines stale if the last NoteNodes is more than maxUnwatched ago.
 // It needs all.mu.
-func (all *outlines) endUnwatched(now time.Time) (isStale bool) {
+func (all *outlines) makeStaleIfUnwatched(now time.Time) (isStale bool) {
 	if now.Sub(time.UnixMilli(all.watched)).Abs() <= maxUnwatched {
 		return false
 	}
@@ -119,7 +114,7 @@ func (all *outlines) set(n *nodeOutline) {
 	all.isChanged = true
 }
 
-// replace does nothing if the node has joined or left since old was taken.
+// replace puts next in the place of old, unless the node has joined or left meanwhile.
 func (all *outlines) replace(old, next *nodeOutline) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -128,7 +123,7 @@ func (all *outlines) replace(old, next *nodeOutline) {
 	}
 }
 
-// list returns the outlines, those with the oldest alerts first. The caller must not change the slice.
+// list returns the outlines, sorted by their first day of alerts. The caller must not change the slice.
 func (all *outlines) list() []*nodeOutline {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -144,13 +139,13 @@ func (all *outlines) list() []*nodeOutline {
 // beginSurvey returns the outlines, for setNames.
 func (all *outlines) beginSurvey(now time.Time) []*nodeOutline {
 	all.mu.Lock()
-	all.endUnwatched(now)
+	all.makeStaleIfUnwatched(now)
 	all.mu.Unlock()
 	return all.list()
 }
 
-// setNames adds a stale outline for each new name in the bucket. It drops the outlines of the names that
-// are gone, if they are still as before the listing.
+// setNames adds a stale outline for each new name in the bucket. It drops the outline of a vanished name,
+// unless that outline has changed during the listing. before comes from beginSurvey.
 func (all *outlines) setNames(names []string, before []*nodeOutline) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -175,18 +170,18 @@ func (all *outlines) stale() []*nodeOutline {
 	return slices.DeleteFunc(slices.Clone(all.list()), func(n *nodeOutline) bool { return !n.IsStale })
 }
 
-// due returns the stale outlines, those of the members, and the most overdue of the others.
+// due returns the outlines for a survey to read: all stale ones, the members', and up to maxRechecks overdue ones.
 func (all *outlines) due(now time.Time) []*nodeOutline {
-	var open, overdue []*nodeOutline
+	var unbounded, overdue []*nodeOutline
 	for _, n := range all.list() {
-		if n.isOpen() {
-			open = append(open, n)
+		if n.isUnbounded() {
+			unbounded = append(unbounded, n)
 		} else if n.overdue(now) >= 1 {
 			overdue = append(overdue, n)
 		}
 	}
 	slices.SortFunc(overdue, func(a, b *nodeOutline) int { return cmp.Compare(b.overdue(now), a.overdue(now)) })
-	return append(open, overdue[:min(len(overdue), maxRechecks)]...)
+	return append(unbounded, overdue[:min(len(overdue), maxRechecks)]...)
 }
 
 func (all *outlines) setSurveyed(at time.Time) {
@@ -195,69 +190,9 @@ func (all *outlines) setSurveyed(at time.Time) {
 	all.surveyed = at
 }
 
-// isSurveyed is also false if Watch hasn't renewed the survey, as on a plain worker.
+// isSurveyed reports whether a recent survey exists. On a plain worker it expires, because Watch doesn't renew it.
 func (all *outlines) isSurveyed(now time.Time) bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	return !all.surveyed.IsZero() && now.Sub(all.surveyed) < 2*surveyTime
-}
-
-// savedOutlines is the content of outlinesFile. It only saves requests, so it may be lost or replaced.
-type savedOutlines struct {
-	Version int            `json:"version"`
-	Target  string         `json:"target"` // see bucketout.Catalogue.Target
-	Disk    uint64         `json:"disk"`   // a restored copy may have missed any node
-	Watched int64          `json:"watched"`
-	Nodes   []*nodeOutline `json:"nodes"`
-}
-
-var outlinesFile = statefile.File[savedOutlines]{Name: layout.BucketStates + "/outlines.json", Mode: 0o640, Version: 1}
-
-func (b *openBucket) target() string { return bucketout.CatalogueOf(b.settings, false).Target() }
-
-// loadOutlines reads the file, once.
-func (b *openBucket) loadOutlines() {
-	b.loading.Do(func() {
-		file, err := statefile.LoadFrom(b.settings.Dir, outlinesFile)
-		isUsable := err == nil && file.Target == b.target() && file.Disk == bucketout.DiskOf(b.settings.Dir)
-		if !isUsable || slices.Contains(file.Nodes, nil) {
-			file = savedOutlines{Watched: b.now().UnixMilli()}
-		}
-
-		all := &b.outlines
-		all.mu.Lock()
-		defer all.mu.Unlock()
-		all.byNode = map[string]*nodeOutline{}
-		all.watched = file.Watched
-		for _, n := range file.Nodes {
-			all.set(n)
-		}
-	})
-}
-
-// saveOutlines writes the file if the outlines have changed.
-func (b *openBucket) saveOutlines(home confine.Dir) error {
-	all := &b.outlines
-	all.mu.Lock()
-	isChanged := all.isChanged
-	watched := all.watched
-	all.isChanged = false
-	if isChanged {
-		all.saved = watched
-	}
-	all.mu.Unlock()
-	if !isChanged {
-		return nil
-	}
-
-	if err := atomicfile.MakeDirs(home, path.Dir(outlinesFile.Name), 0o750); err != nil {
-		return err
-	}
-	return statefile.Save(home, outlinesFile, savedOutlines{
-		Version: outlinesFile.Version,
-		Target:  b.target(),
-		Disk:    bucketout.DiskOf(b.settings.Dir),
-		Watched: watched,
-		Nodes:   all.list(),
-	})
 }

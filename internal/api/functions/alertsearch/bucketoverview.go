@@ -45,8 +45,8 @@ func (o *folderOutline) exceeds(found reply, since time.Time) bool {
 	return o.Oldest < found.Oldest.UnixMilli() && since.Before(found.Oldest)
 }
 
-// overview returns the folders of the members and of the latest former nodes, and joins the others. It
-// returns nil before the first check.
+// overview returns the folders of the members and of the latest former nodes. It joins the remaining folders
+// under the name OtherNodes. It returns nil before the first check.
 func (b *openBucket) overview(members []Node) *overview {
 	failure := b.failure.Load()
 	if failure == nil {
@@ -81,9 +81,10 @@ func (b *openBucket) overview(members []Node) *overview {
 	return v
 }
 
-// inOverview returns the folders that may have records. A member says itself which new records it has.
+// inOverview returns the folders that may have records. A member's outline may lag, because the member reports
+// its new records itself.
 func (n *nodeOutline) inOverview(isMember bool) (folders []folderOutline) {
-	if n.IsStale || n.isOpen() && !isMember {
+	if n.IsStale || n.isUnbounded() && !isMember {
 		always := map[uint64]int64{unknownDisk: math.MaxInt64}
 		return []folderOutline{{Node: n.Node, Newest: always}, {Node: n.Node, Archives: true, Newest: always}}
 	}

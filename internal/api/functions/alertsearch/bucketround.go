@@ -135,7 +135,7 @@ func (r *round) needingBucket() (nodes []string) {
 	}
 
 	query, _ := alertquery.Parse(r.Text)
-	mayNameOther := false
+	mayNameOther := false // the query names a node that OtherNodes may stand for
 	query.Conditions(func(e *alertquery.Expr) {
 		mayNameOther = mayNameOther || e.Op == alertquery.OnNode && !named[e.Parts[0]]
 	})

@@ -93,8 +93,9 @@ func (s *Store) eachInBucket(ctx context.Context, at place, found func(line []by
 	if b == nil {
 		return nil
 	}
-	if recent := b.snapshots.unexpired(at.folder(), b.now()); recent != nil { // an open page asks again and again
-		if isFound, _ := eachAt(ctx, recent.Bucket, at, found); isFound {
+	if recent := b.snapshots.unexpired(at.folder(), b.now()); recent != nil { // the web UI polls an open alert
+		isFound, _ := eachAt(ctx, recent.Bucket, at, found) // after an error, the uncached read below decides
+		if isFound {
 			return nil
 		}
 	}
@@ -102,6 +103,7 @@ func (s *Store) eachInBucket(ctx context.Context, at place, found func(line []by
 	return err
 }
 
+// eachAt implements eachInBucket with one reader. It reports whether found has returned true.
 func eachAt(ctx context.Context, b *alertbucket.Bucket, at place, found func(line []byte) bool) (isFound bool, _ error) {
 	const maxCandidates = 16
 	objects, err := b.Objects(ctx, at.folder(), at.Day)

@@ -113,7 +113,7 @@ func (s *bucketScan) check(f *bucketFolder, err error) {
 
 func (s *bucketScan) reportUnreadable(f *bucketFolder, err error) {
 	if errors.Is(err, objectstore.ErrNotFound) {
-		s.bucket.snapshots.doubt(f.snapshot)
+		s.bucket.snapshots.expireSoon(f.snapshot)
 	}
 	f.problems.report("Some of its %s in the bucket can’t be read: %v.", f.Kind(), bucketErrorFor(s.filter.visible, err))
 }

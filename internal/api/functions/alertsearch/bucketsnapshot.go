@@ -10,28 +10,28 @@ import (
 	"testudo/internal/analysis/alerts/alertbucket"
 )
 
-// This file decides for how long searches reuse what they have listed and read of a folder
+// This file decides for how long searches reuse the cached listings and reads of a folder
 // (docs/internals/bucket.md#snapshots).
 
 const (
-	// The snapshot of a node that doesn't answer lasts for a part of the time since its last upload.
+	// The snapshot of a node that doesn't answer lasts for the time since its last upload, divided by quietFactor.
 	quietFactor = 8
 
 	minSnapshotTime    = time.Minute
 	memberSnapshotTime = time.Hour
 	formerSnapshotTime = day
-	doubtTime          = 5 * time.Minute // see doubt
+	doubtTime          = 5 * time.Minute // see expireSoon
 
-	// The marks of an absent node are listed for each search during its first minute, in which a stop adds
-	// the last one. Later they are listed after these times. A stopped node has the shorter one, because its
-	// answer claims to be complete.
+	// In the first minute of a node's absence, each search lists its marks, because a stop adds a last mark.
+	// Later, searches list them at these intervals. A stopped node has the shorter interval, because the
+	// answer for it claims to be complete.
 	stoppedProbeTime = 5 * time.Second
 	killedProbeTime  = time.Minute
 
 	maxSnapshots = 20_000
 )
 
-// presence says what a search knows of a folder's node.
+// presence is the state of a folder's node during a search.
 type presence int
 
 const (
@@ -41,13 +41,14 @@ const (
 	former
 )
 
-// evidence is what a search knows of a folder without asking the bucket. If it changes, so may the folder.
+// evidence is the cache key of a snapshot. A search knows it without asking the bucket. If it changes, the folder
+// may have changed.
 type evidence struct {
 	presence
 	stamp string
 }
 
-// snapshot is one folder, as searches have seen it since a time.
+// snapshot is the cached view of one folder.
 type snapshot struct {
 	*alertbucket.Bucket
 	evidence
@@ -121,9 +122,9 @@ func (all *snapshots) setProbed(s *snapshot, at time.Time) {
 	s.probed = at
 }
 
-// doubt shortens the life of a snapshot whose objects a lifecycle rule may have deleted. It doesn't end
-// it at once, because a summary can outlive its pieces for good.
-func (all *snapshots) doubt(s *snapshot) {
+// expireSoon limits a snapshot's life to doubtTime, because a lifecycle rule may have deleted its objects. The
+// snapshot doesn't expire at once, because a summary can outlive its pieces for ever.
+func (all *snapshots) expireSoon(s *snapshot) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	if end := s.taken.Add(doubtTime); end.Before(s.expires) {
@@ -143,8 +144,8 @@ func (all *snapshots) dropAll() {
 	all.byFolder = nil
 }
 
-// snapshotOf returns a snapshot of a folder that fits the evidence. With an error, it returns what it
-// could list.
+// snapshotOf returns a snapshot of a folder that fits the evidence. With an error, the snapshot is
+// incomplete, but not nil.
 func (s *bucketScan) snapshotOf(ctx context.Context, f alertbucket.Folder, e evidence) (*snapshot, error) {
 	b := s.bucket
 	now := b.now()
@@ -157,7 +158,7 @@ func (s *bucketScan) snapshotOf(ctx context.Context, f alertbucket.Folder, e evi
 	if old != nil {
 		next.since = old.since
 	}
-	err := s.contact(ctx, func(ctx context.Context) error { // the marks come first, because no day follows a stop
+	err := s.contact(ctx, func(ctx context.Context) error { // the marks first: after a stop mark, the days are complete
 		lives, err := next.Lives(ctx, f)
 		next.endings = lives.Endings()
 		return err
@@ -178,7 +179,7 @@ func (s *bucketScan) snapshotOf(ctx context.Context, f alertbucket.Folder, e evi
 	return next, nil
 }
 
-// contact calls ask. It gives up early if the bucket has yet to answer this scan, and hangs.
+// contact calls ask. Until the bucket has answered this scan once, the timeout is contactTime.
 func (s *bucketScan) contact(ctx context.Context, ask func(context.Context) error) error {
 	if s.hasContact.Load() {
 		return ask(ctx)

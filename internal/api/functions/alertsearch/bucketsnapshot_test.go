@@ -14,7 +14,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// Each test first searches, so that the master has a snapshot or an outline that then becomes outdated.
+// Each test first searches, so that the master caches a snapshot or an outline. The test then outdates it.
 
 func TestSnapshot_AFileThatCameAndWent(t *testing.T) {
 	w := withBucket(t, newWorld(t, "master", "worker"))

@@ -26,7 +26,7 @@ type outline struct {
 	FirstDay int    `json:"first_day,omitempty"` // 0 if it has only marks
 	IsFirst  bool   `json:"is_first,omitempty"`  // see alertbucket.Beginning
 	Sum      uint32 `json:"sum"`                 // of its days and endings
-	IsFinal  bool   `json:"is_final,omitempty"`  // it can't change unless Sum does
+	IsFinal  bool   `json:"is_final,omitempty"`  // the outline can't change unless Sum does
 
 	// Endings is set if the folder has only marks, and its node has stopped. A search then needs no request.
 	Endings []alertbucket.Ending `json:"endings,omitempty"`
@@ -80,7 +80,8 @@ func (b *openBucket) outlineStale(ctx context.Context) error {
 	return b.exclusively(ctx, func(ctx context.Context) error { return b.outlineNodes(ctx, b.outlines.stale()) })
 }
 
-// outlineNodes returns only an outage. An unreadable folder becomes stale, so that searches report it.
+// outlineNodes reads some outlines again. It fails only if the bucket is down or ctx ends. The outline of an
+// unreadable folder becomes stale, so that searches report the folder.
 func (b *openBucket) outlineNodes(ctx context.Context, nodes []*nodeOutline) error {
 	reading, ctx := errgroup.WithContext(ctx)
 	reading.SetLimit(alertbucket.Requests / 2)
@@ -96,7 +97,7 @@ func (b *openBucket) outlineNodes(ctx context.Context, nodes []*nodeOutline) err
 			case err != nil:
 				b.outlines.replace(old, old.asStale())
 			default:
-				b.outlines.replace(old, old.with(folders, b.now()))
+				b.outlines.replace(old, old.withFolders(folders, b.now()))
 			}
 			return nil
 		})
@@ -108,7 +109,7 @@ func (b *openBucket) outlineNodes(ctx context.Context, nodes []*nodeOutline) err
 func (b *openBucket) outlineNode(ctx context.Context, old *nodeOutline) (folders []outline, _ error) {
 	for _, archives := range []bool{false, true} {
 		f := alertbucket.Folder{Node: old.Node, Archives: archives}
-		lives, err := b.Lives(ctx, f) // first, because no day follows a stop
+		lives, err := b.Lives(ctx, f) // the marks first: after a stop mark, the days are complete
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +129,7 @@ func (b *openBucket) outlineNode(ctx context.Context, old *nodeOutline) (folders
 	return folders, nil
 }
 
-// outlineFolder returns only an outage. old may be nil.
+// outlineFolder returns the outline of one folder. It fails only if the bucket is down. old may be nil.
 func (b *openBucket) outlineFolder(ctx context.Context, f alertbucket.Folder, days []int, endings []alertbucket.Ending, old *outline) (outline, error) {
 	o := outline{
 		folderOutline: folderOutline{Node: f.Node, Archives: f.Archives},
@@ -232,8 +233,8 @@ func (n *nodeOutline) folder(archives bool) *outline {
 	return nil
 }
 
-// isOpen reports whether the node may have objects of any period.
-func (n *nodeOutline) isOpen() bool { return n.IsStale || n.Noted == IsMember }
+// isUnbounded reports whether the node may have objects of any period.
+func (n *nodeOutline) isUnbounded() bool { return n.IsStale || n.Noted == IsMember }
 
 func (n *nodeOutline) asStale() *nodeOutline {
 	next := *n
@@ -241,20 +242,21 @@ func (n *nodeOutline) asStale() *nodeOutline {
 	return &next
 }
 
-// with returns the outline after its folders were read.
-func (n *nodeOutline) with(folders []outline, now time.Time) *nodeOutline {
+// withFolders returns a copy of n with freshly read folders.
+func (n *nodeOutline) withFolders(folders []outline, now time.Time) *nodeOutline {
 	next := &nodeOutline{Node: n.Node, Folders: folders, Noted: n.Noted, Read: now.UnixMilli(), Changed: now.UnixMilli()}
+	hasSameSum := func(a, b outline) bool { return a.Sum == b.Sum }
 	switch {
 	case n.Read == 0 && len(folders) > 0: // so that old names aren't all due at once
 		next.Changed = min(next.Read, folders[0].Period.Last)
-	case n.Read != 0 && slices.EqualFunc(n.Folders, folders, func(a, b outline) bool { return a.Sum == b.Sum }):
+	case n.Read != 0 && slices.EqualFunc(n.Folders, folders, hasSameSum):
 		next.Changed = n.Changed
 	}
 	return next
 }
 
-// overdue returns 1 or more once a former node's outline should be read again. An outline counts for
-// as long as the node had been quiet, within limits.
+// overdue returns 1 or more once a former node's outline should be read again. An outline stays valid
+// for as long as the node had been quiet, but at least for surveyTime and at most for a week.
 func (n *nodeOutline) overdue(now time.Time) float64 {
 	quiet := time.UnixMilli(n.Read).Sub(time.UnixMilli(n.Changed))
 	age := now.Sub(time.UnixMilli(n.Read)).Abs() // the clock may have been ahead

@@ -157,7 +157,7 @@ func (w *bucketWorld) pass(d time.Duration) {
 	}
 }
 
-// restart gives the master's Bucket the memory of a new process.
+// restart makes the master's Bucket forget all that it holds in memory.
 func (w *bucketWorld) restart() {
 	set := w.cfg.Bucket.open().settings
 	check.Must(w.t, w.cfg.Bucket.Close(), w.cfg.Bucket.Use(set))

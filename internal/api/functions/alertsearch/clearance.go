@@ -11,7 +11,7 @@ import (
 )
 
 // This file decides whose alerts a user may read, and which groups an alert is in. An id may have
-// passed from one agent to another, so it goes by the id and the name.
+// passed from one agent to another, so both decisions use the id and the name.
 
 // RemovedAgents knows the agents that the database has forgotten; see removedagents.Resolver.
 type RemovedAgents interface {
@@ -26,7 +26,7 @@ func (noneRemoved) LastGroups(agent.ID, agent.NameHash) ([]string, bool) { retur
 func (noneRemoved) Names(agent.ID) []agent.NameHash                      { return nil }
 func (noneRemoved) IsForgotten(agent.ID) bool                            { return false }
 
-// clearance accepts some agents, such as those that a user may read. nil accepts all. The name 0 stands
+// clearance is a predicate for agents, such as "the user may read it". nil accepts all. The name 0 stands
 // for the id's latest holder.
 type clearance func(agent.ID, agent.NameHash) bool
 
@@ -34,8 +34,8 @@ func (c clearance) hidesRow(row *Row) bool {
 	return c != nil && !c(row.Agent, agent.HashName(row.AgentName))
 }
 
-// VisibleTo returns a predicate that accepts the agents that p may read and that are in a group, unless
-// that is empty. A removed agent is in its last groups. The result is nil if every agent passes.
+// VisibleTo returns a predicate that accepts the agents that p may read. Unless group is empty, they must also be
+// in that group. A removed agent is in its last groups. The result is nil if every agent passes.
 func (s *Store) VisibleTo(ctx context.Context, p rbac.Permissions, group string) (func(agent.ID, agent.NameHash) bool, error) {
 	return s.clearanceOf(ctx, p, group)
 }
@@ -58,7 +58,8 @@ func (s *Store) clearanceOf(ctx context.Context, p rbac.Permissions, group strin
 		}
 		return func(id agent.ID, name agent.NameHash) bool {
 			groups, isRemoved := s.cfg.Removed.LastGroups(id, name)
-			if !isRemoved && groups == nil {
+			hasRecord := isRemoved || groups != nil
+			if !hasRecord {
 				return isVisible(id) && !s.cfg.IsFormer(id, name)
 			}
 			groups = slices.DeleteFunc(groups, isDeleted)
@@ -79,8 +80,8 @@ func (f *filter) visibleIDs() func(agent.ID) bool {
 	}
 }
 
-// place sets the groups of a row's agent. present has those of the id's present holder.
-func (s *Store) place(row *Row, present []string) {
+// setRowGroups sets row.Groups and row.IsRemoved. present has the groups of the id's present holder.
+func (s *Store) setRowGroups(row *Row, present []string) {
 	name := agent.HashName(row.AgentName)
 	row.Groups, row.IsRemoved = s.cfg.Removed.LastGroups(row.Agent, name)
 	row.IsRemoved = row.IsRemoved || s.cfg.IsFormer(row.Agent, name) || s.cfg.Removed.IsForgotten(row.Agent)

@@ -43,7 +43,7 @@ type ClusterConfig struct {
 	Calls            dapi.Caller
 	Alone            bool        // the distributed API is off, so every request runs on this node
 	WazuhMaster      func() bool // reports whether this node is the worker of a Wazuh master; may be nil
-	HasRemovedAgents func() bool // reports whether the cluster has removed any; may be nil
+	HasRemovedAgents func() bool // reports whether the cluster has removed any agent; may be nil
 	Bucket           *Bucket     // this node searches it if there is no master; may be nil
 	Indexer          *Indexer    // supplies what the nodes can't; may be nil
 }
@@ -125,7 +125,7 @@ type round struct {
 	fromBucket *bucketPart   // nil if the bucket isn't needed
 
 	losses   []Loss   // losses of all periods
-	outages  []Outage // likewise
+	outages  []Outage // outages of all periods
 	caveats  []string // why the losses of the request's period may be incomplete
 	isFilled bool     // the indexer has answered
 	unfilled []Loss   // with isFilled: request.Lost, without the parts that the bucket and the indexer supply

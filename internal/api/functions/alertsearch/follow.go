@@ -36,11 +36,11 @@ type followCursor struct {
 	Asked time.Time              `json:"t,omitzero"`  // when the nodes were last asked
 
 	HasFormers   bool `json:"f,omitempty"` // an earlier Feed had formersNote
-	HasForgotten bool `json:"g,omitempty"` // likewise, forgottenNote
+	HasForgotten bool `json:"g,omitempty"` // an earlier Feed had forgottenNote
 }
 
-// missed notes which nodes fail now, and returns the losses that others have had while they were failing,
-// or by leaving since they were last asked.
+// missed records which nodes fail now. It returns the losses that the follower has missed: a node was failing
+// at their time, or has left since the last call.
 func (c *followCursor) missed(losses []Loss, gaps []Gap) []Loss {
 	before := c.Away
 	c.Away = map[string]time.Time{}

@@ -33,7 +33,7 @@ const (
 	forgottenAgent
 )
 
-// doubtFlags is the form of doubts between nodes. The flags don't depend on whether the alerts match the query.
+// doubtFlags is the wire format of doubts. The flags don't depend on whether the alerts match the query.
 type doubtFlags struct {
 	HasFormers   bool `json:"has_formers,omitempty"`
 	HasForgotten bool `json:"has_forgotten,omitempty"`
@@ -55,9 +55,11 @@ func (f doubtFlags) notes() (notes []string) {
 
 func (f *filter) foundDoubts() doubts { return doubts(f.doubts.Load()) }
 
-// seeksDoubts reports whether the groups of agents matter to f, and it may still find a reason for doubt.
+// seeksDoubts reports whether the scan must still look for alerts with unknown groups.
 func (f *filter) seeksDoubts() bool {
-	return (f.visible != nil || len(f.members) > 0) && !f.isForBucket && f.foundDoubts() != formerHolder|forgottenAgent
+	usesGroups := f.visible != nil || len(f.members) > 0
+	hasFoundAll := f.foundDoubts() == formerHolder|forgottenAgent
+	return usesGroups && !f.isForBucket && !hasFoundAll
 }
 
 // doubtsAbout returns why f may be wrong about the alerts with an id and a name.
@@ -65,7 +67,7 @@ func (f *filter) doubtsAbout(id agent.ID, name agent.NameHash) doubts {
 	cfg := &f.store.cfg
 	_, isRemoved := cfg.Removed.LastGroups(id, name)
 	switch {
-	case isRemoved:
+	case isRemoved: // its groups are known
 	case cfg.IsFormer(id, name) && f.selectsHolder(id):
 		return formerHolder
 	case cfg.Removed.IsForgotten(id) && (len(f.members) > 0 || f.visible != nil && !f.visible(id, name)):
@@ -102,7 +104,8 @@ func (s *scanner) noteDoubts() {
 		isInPeriod := b.Kind(row) != alertindex.Damaged && first <= b.Time(row) && b.Time(row) <= last
 		if isInPeriod && s.isInDoubt.has(b, source) && !noted[source] {
 			noted[source] = true
-			s.doubts.Or(uint32(s.doubtsAbout(b.Agent(source), agent.HashName(string(b.Name(source))))))
+			name := agent.HashName(string(b.Name(source)))
+			s.doubts.Or(uint32(s.doubtsAbout(b.Agent(source), name)))
 		}
 	}
 }

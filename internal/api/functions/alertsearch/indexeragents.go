@@ -19,10 +19,10 @@ const maxFormerHolders = 100
 // indexedAgent is an id and a name that some documents have.
 type indexedAgent struct {
 	id         agent.ID
-	text, name string
+	text, name string // text is the id as the documents spell it
 }
 
-// listAgents returns the agents that have documents. Those with the same id are adjacent.
+// listAgents returns the agents that have documents. Agents with the same id are adjacent.
 func (s *indexerSearch) listAgents(ctx context.Context, scope object) (agents []indexedAgent, err error) {
 	fields := []string{alertquery.AgentID, alertquery.AgentName}
 	isCut, err := s.eachBucket(ctx, scope, fields, object{}, bucketsPerPage, maxAgents, func(b tree) {
@@ -47,7 +47,7 @@ func idsOf(agents []indexedAgent, passes func(agent.ID) bool) (ids []string) {
 	return slices.Compact(ids)
 }
 
-// ofAgents returns a clause for the documents of the agents that pass, without those of other holders of their ids.
+// ofAgents returns a clause for the documents of the agents that pass. It excludes other holders of their ids.
 func (s *indexerSearch) ofAgents(agents []indexedAgent, passes clearance) object {
 	var ids []string
 	refused := map[string][]string{} // names by id

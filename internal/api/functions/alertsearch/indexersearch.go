@@ -50,15 +50,15 @@ func (in *indices) newSearch(ctx context.Context, who User, r *request, supplied
 	}
 	scope := allOf(between(selected.since, selected.until), supplied)
 	var listErr error
-	senders := sync.OnceValue(func() (all []indexedAgent) {
+	indexed := sync.OnceValue(func() (all []indexedAgent) {
 		all, listErr = s.listAgents(ctx, scope)
 		for _, a := range all {
 			s.doubts |= selected.doubtsAbout(a.id, agent.HashName(a.name))
 		}
 		return all
 	})
-	ids := func(passes func(agent.ID) bool) []string { return idsOf(senders(), passes) }
-	agents := func(passes clearance) object { return s.ofAgents(senders(), passes) }
+	ids := func(passes func(agent.ID) bool) []string { return idsOf(indexed(), passes) }
+	agents := func(passes clearance) object { return s.ofAgents(indexed(), passes) }
 	s.visible = selected.visible
 	if s.visible != nil && r.readsQuotes() {
 		if err := s.setGuards(ctx, allOf(scope, agents(s.visible))); err != nil {

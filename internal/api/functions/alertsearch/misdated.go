@@ -16,15 +16,16 @@ import (
 // (docs/reference/clocks.md#alerts-with-wrong-times).
 
 const (
-	// A clock's error matters if it is a tenth of the period, or a day. A smaller one only moves
+	// A clock's error matters from a tenth of the period, or from a day. A smaller error only moves
 	// alerts across the period's edge.
 	errorShare = 10
 	largeError = day
 
-	// misdatedMemory is how long ago a period may have ended. A node can't tell a pause of its machine
-	// from a clock that was behind, so it mustn't doubt the earlier times for ever.
+	// A period that has ended more than misdatedMemory ago isn't checked. A node can't tell a pause of its
+	// machine from a clock that was behind, so it mustn't doubt the earlier times for ever.
 	misdatedMemory = week
-	maxMisdated    = 3
+
+	maxMisdated = 3 // ranges that one answer names
 )
 
 // misdating is a range of times that a wrong clock has given to alerts of a period.
@@ -33,18 +34,18 @@ type misdating struct {
 	off          time.Duration
 }
 
-// leadOver returns how far this node's clock is ahead of the asking node's.
+// leadOver returns how far this node's clock is ahead of the asking node's. sent is request.Sent.
 func leadOver(sent time.Time) time.Duration {
 	lead := time.Since(sent)
-	if sent.IsZero() || lead.Abs() < 2*time.Minute { // it includes the request's delay
+	if sent.IsZero() || lead.Abs() < 2*time.Minute { // a small lead may be only the request's delay
 		return 0
 	}
 	return lead
 }
 
-// misdatings returns the ranges outside a request's period that hold alerts of that period. It also
-// ends a period such as "24h" in the present, if the clock was ahead. Otherwise the alerts of that
-// time would stay on top until their date.
+// misdatings returns the ranges outside a request's period that hold alerts of that period. If the clock
+// was ahead, it also sets f.until to the present for a period such as "24h". Otherwise the postdated
+// alerts would stay on top until their date.
 func (s *Store) misdatings(r *request, f *filter) (found []misdating) {
 	end := r.Now
 	if !f.until.IsZero() && f.until.Before(end) {
@@ -96,9 +97,11 @@ func (j *job) checkMisdated(ctx context.Context) {
 		}
 		if n := j.countIn(ctx, m); n > 0 {
 			reported++
+			since := m.since.UTC().Format(time.RFC3339)
+			until := m.until.Add(time.Second).UTC().Format(time.RFC3339)
 			j.scan.report("Compared with the time of this search, its clock was %s, so %s may belong to this period. "+
 				"To check, search since %s until %s.",
-				trustedtime.Describe(m.off), terminal.Plural(int(n), "further result"), m.since.UTC().Format(time.RFC3339), m.until.Add(time.Second).UTC().Format(time.RFC3339))
+				trustedtime.Describe(m.off), terminal.Plural(int(n), "further result"), since, until)
 		}
 	}
 }

@@ -35,7 +35,7 @@ func (c *Cluster) needsRemovedAgents(who User, text string) bool {
 		return false
 	}
 	usesGroups := who.isLimited()
-	query, _ := alertquery.Parse(text)
+	query, _ := alertquery.Parse(text) // the query is valid
 	query.Conditions(func(e *alertquery.Expr) { usesGroups = usesGroups || e.Op == alertquery.InGroup })
 	return usesGroups
 }

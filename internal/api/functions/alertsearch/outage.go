@@ -16,7 +16,7 @@ const (
 	// wholeCluster is the Gap.Node of an outage.
 	wholeCluster = "the cluster"
 
-	// An answer names up to maxNamedOutages open outages, and as many others. It sums up earlier ones.
+	// An answer names up to maxNamedOutages open outages, and as many that aren't open. It sums up earlier outages.
 	maxNamedOutages = 5
 )
 
@@ -52,13 +52,14 @@ func (o Outage) String() string {
 	return "No node analysed events " + o.Period() + "."
 }
 
-// describeOutages returns a gap for each open outage from since to just before until, and a note for
-// each other one. Zero is no limit.
+// describeOutages describes the outages from since to just before until; a zero time is no limit. An open
+// outage becomes a gap, and any other a note.
 func describeOutages(all []Outage, since, until time.Time) (gaps []Gap, notes []string) {
 	var open, others []Outage
 	for _, o := range all {
+		isInPeriod := o.Until.After(since) && isBefore(o.From, until)
 		switch {
-		case !o.Until.After(since) || !isBefore(o.From, until):
+		case !isInPeriod:
 		case o.IsOpen():
 			open = append(open, o)
 		default:
@@ -75,7 +76,7 @@ func describeOutages(all []Outage, since, until time.Time) (gaps []Gap, notes []
 	return gaps, notes
 }
 
-// sumUpOldest returns the newest maxNamedOutages outages, after one that stands for all earlier ones.
+// sumUpOldest replaces all but the newest maxNamedOutages outages with one summary.
 func sumUpOldest(outages []Outage) []Outage {
 	surplus := len(outages) - maxNamedOutages
 	if surplus < 2 {

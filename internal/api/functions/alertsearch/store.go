@@ -36,7 +36,7 @@ type StoreConfig struct {
 	Clock      *trustedtime.Clock
 	Removed    RemovedAgents
 
-	// GroupNames lists the groups that exist, sorted. A removed agent is in no other.
+	// GroupNames lists the existing groups, sorted. A deleted group no longer counts for a removed agent.
 	GroupNames func() ([]string, error)
 
 	IsOff         func(archives bool) bool // reports whether ossec.conf turns the JSON file off
@@ -160,14 +160,14 @@ func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
 		p.report("It can’t look up the agents’ groups: %v.", err)
 	}
 	for _, row := range rows {
-		s.place(row, groups[row.Agent])
+		s.setRowGroups(row, groups[row.Agent])
 	}
 }
 
 // setGroups is like addGroups, for one alert.
 func (s *Store) setGroups(ctx context.Context, a *Alert) error {
 	groups, err := s.cfg.Agents.GroupsOf(ctx, []agent.ID{a.Agent})
-	s.place(&a.Row, groups[a.Agent])
+	s.setRowGroups(&a.Row, groups[a.Agent])
 	return err
 }
 

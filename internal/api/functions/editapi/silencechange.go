@@ -99,7 +99,7 @@ func (a *API) removeSilence(ctx context.Context, c *dapi.Call, args silenceArgs)
 }
 
 // Expired returns the expired silences that the master should delete, and the time at which the next
-// one expires, or zero. That time has passed if only an untrusted date has ended a silence.
+// one expires, or zero. next is in the past if a silence has expired by the wall clock, but not by the trusted time.
 func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 	files, err := a.silenceFiles()
 	for _, f := range files {
@@ -121,7 +121,7 @@ func (a *API) DeleteExpired(s *Silence) error {
 	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(f, s.Version))
 }
 
-// Postdated returns the silences with an expiry that were made while the clock was ahead.
+// Postdated returns the expiring silences that were made while the clock was ahead.
 func (a *API) Postdated() (postdated []Silence) {
 	files, _ := a.silenceFiles() // Expired returns the error
 	for _, f := range files {
@@ -134,12 +134,13 @@ func (a *API) Postdated() (postdated []Silence) {
 	return postdated
 }
 
-// Redate lets a silence that Postdated has returned begin now, and last as long as its author meant.
+// Redate moves the start of a silence from Postdated to the present, and keeps its duration.
 // It fails like DeleteExpired.
 func (a *API) Redate(ctx context.Context, s *Silence) error {
 	f := ruleFile(path.Base(s.Path))
 	now := time.Now().Truncate(time.Second)
-	s.Created, s.Expires = now, now.Add(s.Expires.Sub(s.Created))
+	s.Expires = now.Add(s.Expires.Sub(s.Created))
+	s.Created = now
 	own := &dapi.Call{Permissions: rbac.All()}
 	return a.cfg.Ruleset.PutText(ctx, own, s.Path, s.WriteInto(f.name, s.text), a.unchanged(f, s.Version))
 }

@@ -132,7 +132,7 @@ func (in *inquiry) walk(ctx context.Context, batch agentapi.Range, visit func(*h
 	}
 }
 
-// hasLeft reports whether an agent is ephemeral and not active. An answer neither covers nor lacks it.
+// hasLeft reports whether an agent is ephemeral and not active. Answers leave it out, and don't list it as missing.
 func hasLeft(a agentapi.Record) bool { return a.IsEphemeral && !a.IsActive }
 
 // isOutOfReach reports whether this node answers alone, and the agent isn't its own.

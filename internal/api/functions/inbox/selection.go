@@ -34,7 +34,7 @@ func (sel *Selection) Period() (first, last int64) {
 }
 
 // endBy limits the spans in the files of t's day and later to the alerts up to t. It spares a
-// span within a file that exists already, because a clock was ahead. hasDay may be nil.
+// span within one existing file, since a clock that was ahead may have dated its alerts. hasDay may be nil.
 func (sel *Selection) endBy(t time.Time, hasDay func(node string, day int) bool) {
 	for i := range sel.Spans {
 		s := &sel.Spans[i]

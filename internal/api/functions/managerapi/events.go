@@ -25,7 +25,7 @@ type eventsArgs struct {
 }
 
 // sendEvents implements send_event_to_analysisd. All events share one deadline, so a
-// stalled analysis delays the request by at most Config.SocketTimeout.
+// stalled analysis delays the request by at most Config.SocketTimeout. The sync of the spool has no deadline.
 func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (result.Result, error) {
 	if !c.Permissions.Allows(eventIngest, noResource+":*") {
 		return nil, rbac.Denied(noResource)
@@ -67,14 +67,14 @@ func (a *API) sendToSocket(ctx context.Context, c *dapi.Call, events []string) (
 	return a.sendEach(c, events, layout.EventSocket, send)
 }
 
-// sendEach passes each event to send. Errors call its destination by the name to.
-func (a *API) sendEach(c *dapi.Call, events []string, to string, send func(message []byte) error) (result.Result, error) {
+// sendEach passes each event to send. destination names the receiver in errors.
+func (a *API) sendEach(c *dapi.Call, events []string, destination string, send func(message []byte) error) (result.Result, error) {
 	r := &result.Affected{ // the misspellings are Wazuh's
 		AllMsg: "All events were forwarded to analisysd", SomeMsg: "Some events were forwarded to analisysd",
 		NoneMsg: "No events were forwarded to analisysd",
 	}
 	tooLarge := errcode.New(errcode.QueueMessage, "The event is too large to be sent to analysisd (maximum is 65535B)")
-	unsent := &errcode.Error{Code: errcode.SocketIO, Class: errcode.ClassBadRequest, Extra: to + " is full or closed"}
+	unsent := &errcode.Error{Code: errcode.SocketIO, Class: errcode.ClassBadRequest, Extra: destination + " is full or closed"}
 	for _, event := range events {
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, errcode.TextID(event))

@@ -95,9 +95,11 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	if q.Now, q.Cursor, err = r.continued(); err != nil {
 		return q, err
 	}
-	if _, until, err := alertquery.Period("", q.Until, q.Now); err != nil {
+	_, until, err := alertquery.Period("", q.Until, q.Now)
+	if err != nil {
 		return q, fmt.Errorf("until: %w", err)
-	} else if q.Since == "" && until.IsZero() {
+	}
+	if q.Since == "" && until.IsZero() {
 		q.Since = defaultSince
 	} else if q.Since == "" {
 		q.Since = time.UnixMilli(max(until.Add(-defaultPeriod).UnixMilli(), 0)).UTC().Format(time.RFC3339Nano)

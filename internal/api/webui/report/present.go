@@ -51,7 +51,7 @@ func (c *collector) listAgents(ctx context.Context) (all []Agent, _ error) {
 	}
 }
 
-// addAgents finds the report's agents, and lists those that aren't active, unless they are ephemeral.
+// addAgents finds the report's agents, and lists the inactive agents that aren't ephemeral.
 func (c *collector) addAgents(ctx context.Context) {
 	all, err := c.listAgents(ctx)
 	if err != nil {
