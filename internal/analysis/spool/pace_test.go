@@ -2,6 +2,7 @@ package spool
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -51,4 +52,44 @@ func TestPace_Throttles(t *testing.T) {
 			expect("at an agent's default rate", "c 1", false)
 		}
 	})
+}
+
+// A flood is held back at its share, and its backlog doesn't keep the events of others on disk.
+func TestPace_Flood(t *testing.T) {
+	const limit = 4 << 20
+	r := newRig(t, limit)
+	flood, quiet := "a "+strings.Repeat("x", 1000), "b "+strings.Repeat("y", 1000)
+	for r.Pace(expired(), []byte(flood)) == nil {
+		r.add(flood, quiet)
+		var tickets []Ticket
+		for r.HasEventsOf("b") {
+			_, more := r.take(1)
+			tickets = append(tickets, more...)
+		}
+		r.add(flood, flood)
+		check.Must(t, r.Commit(tickets, nil, nil))
+	}
+	floods, _ := r.Backlogs(time.Now())
+	if len(floods) != 1 || floods[0].Sender != "a" || floods[0].Events*len(flood) < limit/3 || !r.IsOverShare([]byte(flood)) {
+		t.Fatalf("backlogs %+v in %+v", floods, r.Statistics())
+	}
+	if err := r.Pace(expired(), []byte(quiet)); err != nil || r.IsOverShare([]byte(quiet)) {
+		t.Fatalf("the quiet sender has to wait: %v", err)
+	}
+	for r.Add(expired(), []byte(flood)) == nil {
+	}
+	if r.total > limit || r.total < limit-minSegment {
+		t.Errorf("the full spool has %d bytes", r.total)
+	}
+	resumed := make(chan error)
+	go func() { resumed <- r.Pace(t.Context(), []byte(flood)) }()
+	for r.Waiting(0) > 0 {
+		_, tickets := r.take(100)
+		check.Must(t, r.Commit(tickets, nil, nil))
+	}
+	check.Must(t, <-resumed)
+	r.Maintain()
+	if r.total > limit/4+2*minSegment || r.used != 0 {
+		t.Errorf("the empty spool has %d bytes, and uses %d", r.total, r.used)
+	}
 }

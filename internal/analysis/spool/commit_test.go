@@ -6,23 +6,14 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"pgregory.net/rapid"
 
 	"testudo/internal/testkit/check"
 )
-
-// crash opens the spool again without the checkpoint of Close.
-func (r *rig) crash(meanwhile func()) {
-	r.t.Helper()
-	r.commits.close()
-	r.restart(meanwhile)
-}
 
 // unsyncable returns a file that takes every write, and fails every sync.
 func unsyncable(t *testing.T) *os.File {
@@ -63,6 +54,38 @@ func (a *analyser) analyse(limit int, isFinal bool) {
 func (a *analyser) write() {
 	check.Must(a.t, os.WriteFile(a.alerts, append(a.read(a.alerts), a.unwritten...), 0o640))
 	a.unwritten = nil
+}
+
+// Wherever a crash interrupts a commit and the writes after it, the output is in the file
+// exactly if the event is finished.
+func TestRecover(t *testing.T) {
+	const old, alert = "old\n", "alert\n"
+	for written := -1; written <= len(alert); written++ {
+		r := newRig(t, 4<<20)
+		alerts := filepath.Join(r.o.Home, "alerts")
+		check.Must(t, r.SaveMemory([]byte("snapshot")))
+		r.add("a 1", "a 2")
+		segment, memory := r.read(r.path("000000.events")), r.read(r.path("memory.1"))
+		_, tickets := r.take(1)
+		check.Must(t, r.Commit(tickets, []byte("change"), []Output{{alerts, int64(len(old)), []byte(alert)}}))
+		last := r.commits.current.path
+		wantText, wantMemory, wantEvents := old+alert, "snapshotchange", []string{"a 2"}
+		r.crash(func() {
+			check.Must(t, os.WriteFile(r.path("000000.events"), segment, 0o640), os.WriteFile(r.path("memory.1"), memory, 0o640),
+				os.WriteFile(alerts, []byte(old+alert[:max(0, written)]), 0o640))
+			if written < 0 { // the commit itself is torn
+				check.Must(t, os.Truncate(last, int64(len(r.read(last))-1)))
+				wantText, wantMemory, wantEvents = old, "snapshot", []string{"a 1", "a 2"}
+			}
+		})
+		r.restart(nil)
+		var restored string
+		check.Must(t, r.LoadMemory(func(frame []byte) error { restored += string(frame); return nil }))
+		if text := string(r.read(alerts)); text != wantText || restored != wantMemory {
+			t.Errorf("after %d bytes: the file has %q, the memory %q", written, text, restored)
+		}
+		r.expect(10, wantEvents...)
+	}
 }
 
 // A power failure leaves the segment as it was at any time since its last sync, and cuts or zeroes
@@ -194,59 +217,5 @@ func TestRecover_Version1(t *testing.T) {
 	a.restart(func() { check.Must(t, os.WriteFile(a.path("commit.1"), slices.Concat(commit, leftover), 0o640)) })
 	if got := string(a.read(a.alerts)); got != "a 1\n" || len(parseCommits(slices.Concat(commit, leftover))) != 1 {
 		t.Errorf("got %q", got)
-	}
-}
-
-func TestSync_CallersShareOne(t *testing.T) {
-	r := newRig(t, 4<<20)
-	before := r.syncs.begun
-	const callers = 50
-	var added, synced sync.WaitGroup
-	added.Add(callers)
-	r.maintaining.Lock() // a sync is under way
-	for range callers {
-		synced.Go(func() {
-			check.Must(t, r.SyncAfter(func() error {
-				defer added.Done()
-				return r.Add(t.Context(), []byte("a 1"))
-			}))
-		})
-	}
-	added.Wait()
-	check.Eventually(t, "all callers wait", func() bool { return goroutinesIn("(*Spool).Sync(") == callers })
-	r.maintaining.Unlock()
-	synced.Wait()
-	if syncs := r.syncs.begun - before; syncs != 1 || r.segments[0].isDirty {
-		t.Errorf("got %d syncs", syncs)
-	}
-}
-
-// goroutinesIn counts the goroutines that wait for a mutex within a function.
-func goroutinesIn(function string) (count int) {
-	stacks := make([]byte, 1<<20)
-	for stack := range strings.SplitSeq(string(stacks[:runtime.Stack(stacks, true)]), "\n\n") {
-		if strings.Contains(stack, "[sync.Mutex.Lock") && strings.Contains(stack, function) {
-			count++
-		}
-	}
-	return count
-}
-
-func TestSyncAfter_LearnsOfAnotherCallersFailure(t *testing.T) {
-	r := newRig(t, 4<<20)
-	err := r.SyncAfter(func() error {
-		r.add("a 1")
-		file := r.mark.file
-		r.mark.file = unsyncable(t)
-		r.Maintain()
-		r.mark.file = file
-		return nil
-	})
-	if all := r.o.Health.All(); err == nil || len(all) != 1 || all[0].Name != notSynced.Name {
-		t.Errorf("got %v, and the conditions %+v", err, all)
-	}
-	r.Maintain()
-	if err := r.SyncAfter(func() error { return nil }); err != nil || len(r.o.Health.All()) > 0 {
-		t.Errorf("got %v, and the conditions %+v", err, r.o.Health.All())
 	}
 }
