@@ -238,15 +238,16 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 	}
 }
 
-// trustedDate returns the date from which a retention of some days counts back. It is earlier than
-// today while the files may be younger than their names say. clock may be nil.
+// trustedDate returns the date from which a retention of the given days counts back. That date is
+// earlier than today while the files may be younger than their names say. clock may be nil.
 func trustedDate(clock *trustedtime.Clock, today time.Time, days int) time.Time {
 	if clock == nil {
 		return today
 	}
 	keep := time.Duration(days) * oneDay
 	trusted := clock.Cutoff(keep).Add(keep).Local()
-	return today.Add(-max(dateOf(time.Now()).Sub(dateOf(trusted)), 0))
+	lag := max(dateOf(time.Now()).Sub(dateOf(trusted)), 0)
+	return today.Add(-lag)
 }
 
 // dateOf returns the date of t in its time zone, as midnight UTC. This package represents

@@ -106,7 +106,7 @@ func (k *Keeper) Prune(ctx context.Context, o Order) (Plan, error) {
 		plan.Waiting = slices.DeleteFunc(retention.Limits(), isInForce)
 	}
 	byDate := !isOwn || !w.Settings.Sign
-	unkept := w.unkept(st, retention, today, byDate, nil) // the operator sees the dates
+	unkept := w.unkept(st, retention, today, byDate, nil) // no trusted clock, because the operator checks the dates
 	if o.Consent != nil {
 		err = w.carryOut(ctx, &plan, unkept, o.Consent)
 		return plan, err

@@ -69,8 +69,9 @@ func (w *worker) rotate(ctx context.Context, s series, today time.Time) error {
 		return err
 	}
 	date := today
+	wasClockAhead := first.Sub(today) > oneDay
 	switch {
-	case first.Before(today), first.Sub(today) > oneDay: // the latter if the clock was ahead
+	case first.Before(today), wasClockAhead:
 		w.Log.Info("Running daily rotation of log files.", "path", s.Current)
 		if date = dateOf(info.ModTime()); !date.Before(today) {
 			date = today.AddDate(0, 0, -1)

@@ -21,7 +21,7 @@ type listing struct {
 	series
 	all    []*day
 	past   []*day // the days that are over
-	ahead  []*day // the days after tomorrow, which a wrong clock has made or makes look so
+	ahead  []*day // the days after tomorrow: the clock was ahead, or is behind now
 	order  dayfile.Order
 	isLate bool // the analysis may still write to a past day
 
@@ -216,8 +216,8 @@ func (w *worker) oversize(st stock, limit config.SizeLimit, gone []surplus) (fou
 }
 
 // deletable returns one day value for each finished file, in the order of deletion, and the size
-// of all files. Within one date, alerts.json comes last, because searches read it. Days of the future
-// don't count, or they would displace the newest alerts.
+// of all files. Within one date, alerts.json comes last, because searches read it. Future days
+// don't count towards the size, or they would displace the newest alerts.
 func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
 	orders := map[series]dayfile.Order{}
 	for _, l := range slices.Backward(st) {
@@ -238,13 +238,16 @@ func (st stock) deletable(isGone map[*day]bool) (files []*day, used int64) {
 		}
 	}
 	slices.SortStableFunc(files, func(a, b *day) int {
-		return cmp.Or(a.turn(orders[a.series]).Compare(b.turn(orders[b.series])), a.date.Compare(b.date))
+		timeA := a.sortTime(orders[a.series])
+		timeB := b.sortTime(orders[b.series])
+		return cmp.Or(timeA.Compare(timeB), a.date.Compare(b.date))
 	})
 	return files, used
 }
 
-// turn returns d's date, or a time just before the date to which the clock went back after d was written.
-func (d *day) turn(order dayfile.Order) time.Time {
+// sortTime returns d's place in the order of deletion, which is normally its date. If the clock went
+// back after d was written, d comes just before the date to which it went back.
+func (d *day) sortTime(order dayfile.Order) time.Time {
 	if place, _ := order.Place(d.lastID()); place != d.lastID() {
 		return place.Date().Add(-time.Second)
 	}

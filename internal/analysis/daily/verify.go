@@ -51,7 +51,7 @@ func verifySeries(ctx context.Context, home string, days []*day, since time.Time
 	today := dayInUse(days, order)
 	isSigned := func(d *day) bool { return d.signed && !d.date.After(today) }
 	for i, d := range days {
-		// The checksum of a day to which the clock has returned can't cover the files since then.
+		// If the clock has returned to a signed day, the day's checksum doesn't cover its later files.
 		signedParts := slices.IndexFunc(d.parts, func(p part) bool { return slices.Contains(order.Late, d.id(p)) })
 		if d.signed && signedParts >= 0 && !d.date.Before(since) {
 			c.Unsigned++
@@ -77,7 +77,7 @@ func verifySeries(ctx context.Context, home string, days []*day, since time.Time
 	return c
 }
 
-// dayInUse returns the last of the days, unless the clock has gone back from that one.
+// dayInUse returns the date of the latest day from which the clock hasn't gone back.
 func dayInUse(days []*day, order dayfile.Order) time.Time {
 	for _, d := range slices.Backward(days) {
 		isInOrder := len(d.parts) > 0 && !order.IsMoved(d.lastID())
@@ -88,11 +88,12 @@ func dayInUse(days []*day, order dayfile.Order) time.Time {
 	return days[len(days)-1].date
 }
 
-// chainBefore returns the days to which d can be chained. A day of the future has outlived the day
-// before it, so it is chained only to other such days.
+// chainBefore returns the signed days to which d can be chained. A future day is chained only to other
+// future days, because it outlives the day that preceded it.
 func chainBefore(d *day, earlier []*day, today time.Time) []*day {
 	return slices.DeleteFunc(slices.Clone(earlier), func(e *day) bool {
-		return !e.signed || d.date.After(today) && !e.date.After(today)
+		isOtherChain := d.date.After(today) && !e.date.After(today)
+		return !e.signed || isOtherChain
 	})
 }
 

@@ -21,7 +21,7 @@ type Order struct {
 	Late    []ID   `json:"late,omitempty"`  // the files that were begun after their day was signed
 }
 
-// Move says that a file was written before another one, whose ID is lower.
+// Move says that File was written earlier than Before, although Before has the lower ID.
 type Move struct {
 	File   ID `json:"file"`
 	Before ID `json:"before"`
@@ -33,7 +33,7 @@ func (s Series) OrderFile() statefile.File[Order] {
 }
 
 // Order returns the Order of the series' files in dir. Load it after listing the files, because
-// the writer saves it before it creates one.
+// the writer saves the Order before it creates a file.
 func (s Series) Order(dir string) Order {
 	o, _ := statefile.LoadFrom(dir, s.OrderFile()) // without it, the IDs give the order
 	return o
@@ -64,21 +64,24 @@ func (o Order) Place(file ID) (place ID, rank int) {
 	return file, math.MaxInt
 }
 
-// IsMoved reports whether a file was written before one with a lower ID.
+// IsMoved reports whether a file was written before a file with a lower ID.
 func (o Order) IsMoved(file ID) bool {
 	place, _ := o.Place(file)
 	return place != file
 }
 
-// Mentions reports whether a file has a part in a Move.
+// Mentions reports whether any Move names a file.
 func (o Order) Mentions(file ID) bool {
 	return slices.ContainsFunc(o.Moved, func(m Move) bool { return m.File == file || m.Before == file })
 }
 
-// Then returns the Order in which a new file follows the previous one. files lists the existing
-// ones. isLate says that the new file's day is signed.
+// Then returns a copy of o in which the new file next follows the file previous. files lists the
+// existing files, and the copy forgets the deleted ones. isLate says that next's day is signed already.
 func (o Order) Then(previous, next ID, files []ID, isLate bool) Order {
-	isGone := func(id ID) bool { return id == next || id != previous && !slices.Contains(files, id) }
+	isGone := func(id ID) bool {
+		isDeleted := id != previous && !slices.Contains(files, id)
+		return isDeleted || id == next
+	}
 	kept := Order{
 		Version: orderVersion,
 		Moved:   slices.DeleteFunc(slices.Clone(o.Moved), func(m Move) bool { return isGone(m.File) }),
@@ -87,6 +90,8 @@ func (o Order) Then(previous, next ID, files []ID, isLate bool) Order {
 	if isLate {
 		kept.Late = append(kept.Late, next)
 	}
+
+	// These files were written up to previous, but would sort after next.
 	overtaken := slices.DeleteFunc(slices.Clone(files), func(id ID) bool {
 		return id == next || kept.Compare(id, next) < 0 || kept.Compare(id, previous) > 0
 	})

@@ -29,7 +29,8 @@ func (e expiry) due() <-chan time.Time {
 	return time.After(time.Until(e.Expires))
 }
 
-// dropExpired returns the ruleset in use with the silences that are in force now, or nil if they are the same.
+// dropExpired compiles the ruleset in use again, with the silences that are in force now. It returns nil
+// if the silences haven't changed, or if the ruleset doesn't compile.
 func (l *loader) dropExpired() *ruleset.Ruleset {
 	source := l.expiry.source
 	if source == nil || !l.expiry.HasExpired() {

@@ -158,7 +158,8 @@ func (l *loader) wait(ctx context.Context, pause time.Duration, changing bool) b
 		case <-l.changed:
 		case <-l.expiry.due():
 		case <-time.After(lifecycle.Aligned(pause)):
-			if isSettled && l.seen.rules.Dialect() == l.settings.Dialect() && !l.files.IsDue() && !l.expiry.HasExpired() {
+			isUnchanged := isSettled && l.seen.rules.Dialect() == l.settings.Dialect() && !l.files.IsDue()
+			if isUnchanged && !l.expiry.HasExpired() {
 				continue
 			}
 		case <-ctx.Done():

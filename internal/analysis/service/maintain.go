@@ -23,7 +23,7 @@ var senderFloods = status.Declaration{
 	Title:    "A sender floods the analysis",
 }
 
-// maintain maintains the spool, which also syncs the output files, until ctx ends.
+// maintain calls Spool.Maintain once a second until ctx ends. That also syncs the output files.
 func (s *Service) maintain(ctx context.Context) {
 	for lifecycle.WaitTick(ctx, time.Second) {
 		s.spool.Maintain()

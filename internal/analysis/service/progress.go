@@ -16,7 +16,7 @@ func (s *Service) IsAnalysing() bool {
 	return s.Running() && !s.isPaused() && !s.IsStalled() && s.stuckFor.Load() < int64(stuckTime)
 }
 
-// progress is the result of the last look at a worker.
+// progress is a worker's state at the last measurement.
 type progress struct {
 	finished uint64
 	stuckFor time.Duration
@@ -32,7 +32,8 @@ func (s *Service) watchProgress(ctx context.Context) error {
 	return nil
 }
 
-// measureProgress updates the progress of each worker after some time, and returns the longest stuckFor.
+// measureProgress updates the progress of each worker, and returns the longest stuckFor. passed is the
+// time since the last call.
 func (s *Service) measureProgress(workers []progress, passed time.Duration) (longest time.Duration) {
 	for i, w := range s.workers {
 		now := progress{finished: w.counter.finished()}

@@ -335,7 +335,10 @@ func (s *Service) Run(ctx context.Context) (err error) {
 
 // tasks returns the background tasks that run alongside the workers.
 func (s *Service) tasks() []func(context.Context) error {
-	tasks := []func(context.Context) error{s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods, s.watchProgress, s.compactMemory, s.followRules}
+	tasks := []func(context.Context) error{
+		s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods,
+		s.watchProgress, s.compactMemory, s.followRules,
+	}
 	if s.c.Database != nil {
 		tasks = append(tasks, s.forgetAgents)
 	}

@@ -13,8 +13,8 @@ import (
 // This file discards commits once their effects are on disk: the outputs in their files, and the
 // states of the finished records in their segments.
 
-// maxCommitFile is the size from which commits go on in the other file. It is at most an eighth
-// of the spool's limit.
+// maxCommitFile is the size at which the spool switches to the other commit file. A small spool
+// switches earlier, at an eighth of its limit.
 const maxCommitFile = 128 << 20
 
 // checkpoint discards all commits whose outputs are written.
@@ -62,7 +62,7 @@ func (s *Spool) switchCommitFiles() error {
 }
 
 // discardPrevious syncs the effects of the previous file's commits, and empties that file. It
-// keeps them if they alone hold data that isn't written yet. The caller holds checkpointing.
+// keeps the commits if they have the only copy of unwritten data. The caller holds checkpointing.
 func (s *Spool) discardPrevious() error {
 	c := &s.commits
 	c.mu.Lock()
@@ -73,8 +73,11 @@ func (s *Spool) discardPrevious() error {
 
 	for path, wanted := range sizes {
 		isWritten, err := syncOutput(path, wanted)
-		if err != nil || !isWritten && !isRepeated {
+		if err != nil {
 			return err
+		}
+		if !isWritten && !isRepeated {
+			return nil
 		}
 	}
 	if hasCommits {

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// commitLog is a write-ahead log: a commit is on disk before any of its effects can be. It stays
-// until a checkpoint has synced them all.
+// commitLog is a write-ahead log: a commit reaches the disk before any of its effects. The commit
+// stays until a checkpoint has synced all its effects.
 type commitLog struct {
 	checkpointing sync.Mutex // lock it before mu
 
@@ -19,7 +19,7 @@ type commitLog struct {
 	previous commitFile // waits for a checkpoint, or is empty
 	number   uint64     // number of the last commit
 	pending  []Output   // outputs of the commits before Open, until Recover has completed them
-	prepared []Ticket   // see Prepare
+	prepared []Ticket   // the tickets of Prepare, which the next Commit finishes
 	buffer   []byte
 	memory   memoryLog
 
@@ -27,9 +27,9 @@ type commitLog struct {
 }
 
 // Commit finishes the records of the tickets, and stores what their analysis has produced:
-// the changes of the rules' memory, and the outputs. If there are any, it waits until they are on
-// disk. The caller then appends the outputs to their files. [Spool.Recover] appends what a crash
-// or a power failure has cut off.
+// the changes of the rules' memory, and the outputs. If there are changes or outputs, it waits until
+// they are on disk. The caller then appends the outputs to their files. [Spool.Recover] completes
+// the outputs that a crash or a power failure has cut short.
 //
 // The outputs must include all data that is committed or prepared, but not yet written. After an
 // error nothing is finished.
@@ -100,13 +100,13 @@ func (s *Spool) writeCommit(tickets []Ticket, outputs []Output, shouldSync bool)
 	return nil
 }
 
-// createCommitFile replaces a commit file with an empty one, unless it is open.
+// createCommitFile creates and opens an empty file for f, unless f is open. It replaces an existing file.
 func (s *Spool) createCommitFile(f *commitFile) error {
 	if f.open != nil {
 		return nil
 	}
 	open, err := s.create(filepath.Base(f.path), func(file *os.File) error {
-		_, err := file.Write(zeros[:commitHeader]) // takes a block while the disk has one
+		_, err := file.Write(zeros[:commitHeader]) // reserves a block before the disk is full
 		return err
 	})
 	if err != nil {
@@ -119,8 +119,8 @@ func (s *Spool) createCommitFile(f *commitFile) error {
 	return nil
 }
 
-// reopenDeleted reports whether the commit files were deleted. The next commits then create
-// new ones.
+// reopenDeleted closes the commit files that were deleted, and reports whether there were any. The
+// next commits then create new files.
 func (c *commitLog) reopenDeleted() (isDeleted bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

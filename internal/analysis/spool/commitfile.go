@@ -17,7 +17,7 @@ import (
 //	        count (8) and sequence numbers (8 each) of the finished records, outputs
 //	output  length (8) and text of the path in the home, offset (8), length (8), data
 //
-// A checksum continues that of the commit before, so a leftover is never valid. In version 1, a
+// Each checksum is seeded with the previous commit's, so a leftover is never valid. In version 1, a
 // file holds one commit.
 const (
 	commitMagic   = "commit\x00v2"
@@ -33,7 +33,7 @@ var commitFiles = [2]string{"commit.0", "commit.1"}
 // Output is data that will be appended to a file.
 type Output struct {
 	Path   string // in the home; relative only inside a commit
-	Offset int64  // the file's size before that
+	Offset int64  // the file's size before Data is appended
 	Data   []byte
 }
 
@@ -47,7 +47,8 @@ type commitFile struct {
 
 	// sizes holds the size that each output file has once the commits' outputs are written.
 	sizes map[string]int64
-	// hasAllOutputs is set once a commit has repeated what is unwritten of the other file's outputs.
+	// hasAllOutputs is set once this file has a final commit, which repeats the unwritten outputs of
+	// the other file.
 	hasAllOutputs bool
 }
 
@@ -58,8 +59,10 @@ func (f *commitFile) write(home string, head []byte, outputs []Output, shouldSyn
 	size := len(head)
 	for _, o := range outputs {
 		path, _ := filepath.Rel(home, o.Path) // Recover skips the empty path of a file elsewhere
-		place := append(order.AppendUint64(nil, uint64(len(path))), path...)
-		place = order.AppendUint64(order.AppendUint64(place, uint64(o.Offset)), uint64(len(o.Data)))
+		place := order.AppendUint64(nil, uint64(len(path)))
+		place = append(place, path...)
+		place = order.AppendUint64(place, uint64(o.Offset))
+		place = order.AppendUint64(place, uint64(len(o.Data)))
 		parts = append(parts, place, o.Data)
 		size += len(place) + len(o.Data)
 	}
@@ -91,16 +94,18 @@ func (f *commitFile) write(home string, head []byte, outputs []Output, shouldSyn
 
 // appendHead appends the part of a commit that precedes its outputs, without checksum and length.
 func appendHead(b []byte, number uint64, tickets []Ticket) []byte {
-	b = append(append(b, commitMagic...), zeros[:commitHeader-len(commitMagic)]...)
-	b = order.AppendUint64(order.AppendUint64(b, number), uint64(len(tickets)))
+	b = append(b, commitMagic...)
+	b = append(b, zeros[:commitHeader-len(commitMagic)]...)
+	b = order.AppendUint64(b, number)
+	b = order.AppendUint64(b, uint64(len(tickets)))
 	for _, t := range tickets {
 		b = order.AppendUint64(b, t.sequence)
 	}
 	return b
 }
 
-// empty discards the commits, and frees the space that a past flood has taken. If it fails, the
-// next start merely finds commits that are complete.
+// empty discards the commits, and frees the space that a past flood has taken. It ignores errors,
+// because the next start would only find commits whose effects are complete.
 func (f *commitFile) empty() {
 	if f.end > 0 {
 		_, _ = f.open.WriteAt(zeros[:len(commitMagic)], 0)
@@ -134,7 +139,8 @@ func parseCommits(data []byte) (commits []commit) {
 		magic := string(data[:len(commitMagic)])
 		r := reader{rest: data[commitHeader-8:]}
 		body := r.field()
-		if r.isShort || magic != commitMagic && magic != commitMagicV1 {
+		hasMagic := magic == commitMagic || magic == commitMagicV1
+		if r.isShort || !hasMagic {
 			break
 		}
 		sum = crc32.Update(sum, castagnoli, data[commitHeader-8:commitHeader+len(body)])

@@ -13,10 +13,10 @@ import (
 
 // syncState describes the syncs of the segments. Spool.mu guards it.
 type syncState struct {
-	begun    uint64
-	err      error // result of the last sync
-	failures uint64
-	failure  error // the last error
+	begun    uint64 // the number of the last sync that has begun
+	err      error  // result of the last sync
+	failures uint64 // how many syncs have failed
+	failure  error  // the last error
 
 	hasNewFiles bool // the directory has changed since the last sync began
 	// progress is the number of the sync that covers the last position or part marker.
@@ -26,7 +26,7 @@ type syncState struct {
 }
 
 // Sync writes the stored events to disk, so that they survive a power failure. It begins at once
-// unless another sync is under way. The callers that wait for that one share the next.
+// unless another sync is under way. All callers that arrive during a sync share the next sync.
 func (s *Spool) Sync() error {
 	s.mu.Lock()
 	wanted := s.syncs.begun + 1
@@ -51,7 +51,7 @@ func (s *Spool) SyncAfter(add func() error) error {
 	if err := add(); err != nil {
 		return err
 	}
-	_ = s.Sync() // it counts its failure
+	_ = s.Sync() // a failure shows in s.syncs.failures
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,8 +61,8 @@ func (s *Spool) SyncAfter(add func() error) error {
 	return nil
 }
 
-// syncDirty syncs what has changed. The caller holds s.maintaining and s.mu, which syncDirty
-// releases for a time.
+// syncDirty syncs the changed segments, and the directory if it has changed. The caller holds
+// s.maintaining and s.mu. syncDirty releases s.mu while it waits for the disk.
 func (s *Spool) syncDirty() {
 	state := &s.syncs
 	state.begun++
@@ -99,7 +99,7 @@ func (s *Spool) syncDirty() {
 	}
 }
 
-// syncDirectory syncs the names in the spool's directory, and its own name.
+// syncDirectory syncs the spool's directory and its parent.
 func (s *Spool) syncDirectory() error {
 	err := openfile.Sync(os.OpenFile, s.dir)
 	if isGone(err) { // somebody has deleted it, and Maintain deals with that
@@ -113,8 +113,8 @@ func (s *Spool) syncDirectory() error {
 // noteProgress records that a position or a part marker was stored. The caller holds s.mu.
 func (s *Spool) noteProgress() { s.syncs.progress = s.syncs.begun + 1 }
 
-// syncProgress syncs the spool if a position or a part marker isn't on disk. If alerts outlived
-// it in a power failure, their lines or parts would be analysed again.
+// syncProgress syncs the spool if a position or a part marker isn't on disk. If a power failure lost
+// the position or marker but kept the alerts, their lines or parts would be analysed again.
 func (s *Spool) syncProgress() error {
 	s.mu.Lock()
 	isSynced := s.syncs.succeeded >= s.syncs.progress

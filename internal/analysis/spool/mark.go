@@ -99,7 +99,7 @@ func (m *mark) noteSegment(g *segment, state byte) {
 // see diskwatch.Gate.
 func (s *Spool) awaitDisk() { s.gate.Pass(s.mark.touch) }
 
-// touch rewrites the last byte of the padding.
+// touch makes a write that changes nothing: it rewrites the last byte of the padding.
 func (m *mark) touch() {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -16,7 +16,7 @@ import (
 	"testudo/internal/platform/openfile"
 )
 
-// This file repeats the commits whose effects a crash or a power failure may have cut short.
+// This file replays the commits whose effects a crash or a power failure may have cut short.
 
 // readCommits returns the commits of a home, oldest first. It syncs their files, because a killed
 // node may not have done so.
@@ -54,19 +54,20 @@ func (s *Spool) loadCommits(files []fs.DirEntry) (finished map[uint64]bool, err 
 	}
 	c := &s.commits
 	finished = map[uint64]bool{}
-	for _, last := range commits {
-		for _, sequence := range last.sequences {
+	for _, saved := range commits {
+		for _, sequence := range saved.sequences {
 			finished[sequence] = true
 		}
-		c.number = last.number
+		c.number = saved.number
 	}
 	c.pending = outputsOf(commits)
 	c.memory.find(s.dir, files)
 	return finished, nil
 }
 
-// CompleteOutputs does the first step of [Spool.Recover], which reports the errors. Call it before
-// anything compares a saved position with the output files, which a power failure may have shortened.
+// CompleteOutputs completes the output files, which a power failure may have shortened. Call it before
+// anything compares a saved position with these files. It ignores errors, because [Spool.Recover] repeats
+// this step and reports them.
 func CompleteOutputs(home string) {
 	commits, _ := readCommits(os.OpenFile, home)
 	_ = completeAll(home, outputsOf(commits))
@@ -94,7 +95,7 @@ func (s *Spool) Recover() error {
 	return s.createMark()
 }
 
-// completeAll writes what the files lack of the outputs, and syncs them.
+// completeAll writes the missing parts of the outputs to their files, and syncs the files.
 func completeAll(home string, outputs []Output) error {
 	byPath := map[string][]Output{}
 	for _, o := range outputs {
@@ -135,8 +136,11 @@ func (o Output) complete(file *os.File, size int64) error {
 		return nil
 	}
 	written := make([]byte, min(size-o.Offset, int64(len(o.Data))))
-	if _, err := file.ReadAt(written, o.Offset); err != nil || bytes.Equal(written, o.Data) {
+	if _, err := file.ReadAt(written, o.Offset); err != nil {
 		return err
+	}
+	if bytes.Equal(written, o.Data) {
+		return nil
 	}
 	for i, c := range written {
 		if c != o.Data[i] && c != 0 { // a power failure may leave zeros in place of unwritten blocks

@@ -36,7 +36,7 @@ func CheckFiles(settings config.Heartbeat) error {
 	return err
 }
 
-// targetOf reads the files of the settings. Its error has no part of a URL.
+// targetOf reads the files of the settings. Its error reveals no part of the URL.
 func targetOf(settings config.Heartbeat) (target, error) {
 	t := target{url: settings.URL.Reveal()}
 	if settings.URLFile != "" {
@@ -78,7 +78,7 @@ func (t target) call(ctx context.Context) error {
 	case hasStatus && refusal.Code/100 == 2:
 		return nil
 	case err != nil:
-		return fmt.Errorf("call %s: %w", t.server(), errors.Unwrap(err)) // without the words about a download
+		return fmt.Errorf("call %s: %w", t.server(), errors.Unwrap(err)) // Unwrap drops "download from"
 	case strings.TrimSpace(reply.String()) == unknownCheck:
 		return fmt.Errorf("call %s: the service doesn't know this URL", t.server())
 	}

@@ -18,11 +18,11 @@ import (
 )
 
 const (
-	// Calls must fail for failingIntervals, or else for maxFailingTime, before that is a problem.
+	// Failing calls raise condFailing after failingIntervals or maxFailingTime, whichever is shorter.
 	failingIntervals = 3
 	maxFailingTime   = 5 * time.Minute
 
-	// checkInterval is how often a master that holds its calls back looks whether it works again.
+	// checkInterval is how often Config.WhyNot is asked again while the master withholds its calls.
 	checkInterval = time.Second
 )
 
@@ -63,7 +63,7 @@ func New(cfg Config) *Sender {
 	return &Sender{cfg: cfg, settings: cfg.Settings, changed: make(chan struct{}, 1)}
 }
 
-// Use switches to other settings. If these differ, or calls fail, the next call follows at once.
+// Use applies new settings. If they have changed, or the last call has failed, the next call follows at once.
 func (s *Sender) Use(settings config.Heartbeat) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,7 +104,8 @@ func (s *Sender) update(change func(*Status)) {
 	change(&s.status)
 }
 
-// beat makes one call, if the node works. It returns the pause before the next.
+// beat makes one call, unless Config.WhyNot gives a reason against it. It returns the pause before the
+// next call.
 func (s *Sender) beat(ctx context.Context, settings config.Heartbeat, f *failures) time.Duration {
 	whyNot := s.cfg.WhyNot(ctx)
 	s.update(func(st *Status) { st.HeldBack = whyNot })

@@ -43,7 +43,7 @@ func (t token) isValid() bool { return t.Removed == 0 }
 type tokens map[string]token
 
 // newSecret returns a token: tokenPrefix, random characters, '_' and the encoded name of its sender.
-// The name grants nothing. It lets a cluster that has lost the token's record say whose logs it refuses.
+// The name grants nothing. With it, a cluster that has lost the token's record can still name the sender.
 func newSecret(name string) string {
 	return tokenPrefix + rand.Text() + "_" + nameEncoding.EncodeToString([]byte(name))
 }
@@ -54,7 +54,7 @@ var (
 	secretForm = lazyregexp.New(`^` + tokenPrefix + `[A-Z2-7]{26}(?:_([A-Z2-7]{1,103}))?$`)
 )
 
-// parseSecret returns the name in a token, or "" if it has no valid one.
+// parseSecret returns the name in a token, or "" if the token has no valid name.
 func parseSecret(secret string) (name string, isWellFormed bool) {
 	match := secretForm.FindStringSubmatch(secret)
 	if match == nil {

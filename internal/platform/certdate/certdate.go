@@ -1,5 +1,5 @@
-// Package certdate tells a certificate that fails only by its dates from an untrusted one, because a
-// wrong clock needs another remedy than an unknown authority.
+// Package certdate recognises errors about a certificate's validity period. A wrong clock can cause
+// them, so they need a different remedy from an unknown certificate authority.
 package certdate
 
 import (
@@ -7,7 +7,7 @@ import (
 	"errors"
 )
 
-// Remedy and Advice say what to do if IsAtFault: as a sentence, and as a clause of an error.
+// Remedy and Advice say what to do if IsAtFault is true. Remedy stands alone; Advice ends an error's text.
 const (
 	Remedy = "Check this machine's clock. If it is right, renew the server's certificate."
 	Advice = "check this machine's clock; if it is right, renew the server's certificate"

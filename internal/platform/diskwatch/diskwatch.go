@@ -1,8 +1,8 @@
 // Package diskwatch notices file systems on which a write doesn't return, and keeps a process
 // responsive meanwhile (docs/internals/hanging-disks.md).
 //
-// A [Watch] probes each file system. A [Guard] gives up a call that is stuck behind one. A [Gate]
-// keeps a goroutine from waiting for one in a page fault.
+// A [Watch] probes each file system. A [Guard] abandons a call that is stuck behind a hung file system.
+// A [Gate] keeps a goroutine from waiting for the disk in a page fault.
 package diskwatch
 
 import (
@@ -23,27 +23,27 @@ import (
 const (
 	// HangTime is how long one system call of a probe must last before its file system counts as hung.
 	HangTime = 12 * time.Second
-	// lateTime is how long it must last before [Watch.IsLate] reports it.
+	// lateTime is how long the call must last before [Watch.IsLate] reports it.
 	lateTime = 3 * time.Second
 	// healTime is how long a file system still counts as hung after the call has returned. The
-	// writers that it has held up catch up meanwhile.
+	// blocked writers catch up meanwhile.
 	healTime = 2 * time.Second
 
 	probeInterval = 4 * time.Second
 	checkInterval = time.Second
-	// maxStep bounds what one check adds to a call's duration, in case the process was paused.
+	// maxStep bounds the time that one check adds to a call's duration, in case the process was paused.
 	maxStep = 2 * checkInterval
 )
 
 // Watch probes file systems by writing and syncing one byte on each. Its methods never touch a
-// disk, and are safe for concurrent use. Those of a nil Watch report that nothing hangs.
+// disk, and are safe for concurrent use. A nil Watch reports that nothing hangs.
 type Watch struct {
 	volumes []*volume
 }
 
 // volume is one file system.
 type volume struct {
-	dirs   []string                    // the probe uses the first one that it can write
+	dirs   []string                    // the probe uses the first writable directory
 	write  func(dir string) (ok bool)  // probes one directory
 	wake   chan struct{}               // asks for a probe now
 	call   atomic.Pointer[pendingCall] // nil unless a system call of the probe is under way
@@ -52,17 +52,17 @@ type volume struct {
 
 	// Only Run uses these fields.
 	seen   *pendingCall  // the value of call at the last check
-	waited time.Duration // how long it has had that value
+	waited time.Duration // how long that call has lasted
 	calm   time.Duration // how long no call has outlasted a check
 }
 
 // pendingCall is one system call.
 type pendingCall struct {
-	isSlow atomic.Bool // a Guard has given up because of it
+	isSlow atomic.Bool // a Guard has abandoned a call because of this system call
 }
 
 // New returns a Watch of the file systems that hold dirs. It skips missing directories. Each probe
-// writes the named file, in the first directory of its file system that allows that.
+// writes the named file, in the first writable directory of its file system.
 func New(file string, dirs ...string) *Watch {
 	w := new(Watch)
 	byDevice := map[uint64]*volume{}
@@ -132,7 +132,7 @@ func (w *Watch) Run(ctx context.Context, checked func()) {
 			probes.Go(func() { v.keepProbing(ctx) })
 		}
 		probes.Wait()
-		<-ctx.Done()
+		<-ctx.Done() // without volumes, Wait returns at once
 	}()
 
 	last := time.Now()
@@ -175,12 +175,18 @@ func (v *volume) check(step time.Duration) {
 
 func (v *volume) keepProbing(ctx context.Context) {
 	for ctx.Err() == nil {
-		_ = slices.ContainsFunc(v.dirs, v.write) // a write that fails doesn't hang; its users report it
+		for _, dir := range v.dirs {
+			if v.write(dir) {
+				break
+			}
+		}
 		wakeup.WaitUntil(ctx, v.wake, lifecycle.Tick(probeInterval))
 	}
 }
 
-// writeFile writes and syncs a file's only byte. It returns false if it can't open the file.
+// writeFile writes and syncs a file's only byte. It returns false if it can't open the file, or if the
+// file has another hard link. It ignores other errors: a write that fails doesn't hang, and the disk's
+// users report the failure.
 func (v *volume) writeFile(path string) bool {
 	defer v.call.Store(nil)
 	v.beginCall()
@@ -189,7 +195,7 @@ func (v *volume) writeFile(path string) bool {
 		return false
 	}
 	defer file.Close()
-	if !hasOneName(file) { // root may be the caller, and the link may lead to any file
+	if !hasOneName(file) { // the process may run as root, and a hard link may lead to any file
 		return false
 	}
 
@@ -200,7 +206,7 @@ func (v *volume) writeFile(path string) bool {
 	return true
 }
 
-// beginCall starts the clock anew, so that a slow disk has HangTime for each system call.
+// beginCall restarts the measurement, so that a slow disk has HangTime for each system call.
 func (v *volume) beginCall() { v.call.Store(new(pendingCall)) }
 
 func hasOneName(file *os.File) bool {

@@ -6,14 +6,14 @@ import (
 	"testudo/internal/platform/monotime"
 )
 
-// trustTime is how long a write that has returned vouches for its file system. A freeze stops system
-// calls some milliseconds before it stops page faults.
+// trustTime is how long a file system counts as writable after a write has returned. A freeze stops
+// system calls some milliseconds before it stops page faults.
 const trustTime = time.Millisecond
 
-// Gate stands before stores into a mapped file. A goroutine that waits for the disk in a page fault
+// Gate protects stores into a mapped file. A goroutine that waits for the disk in a page fault
 // keeps its processor, so the next garbage collection stops the whole process until the disk returns.
-// The Gate makes it wait in a system call instead. The zero value is ready to use, and is safe for
-// concurrent use.
+// The Gate makes the goroutine wait in a system call instead. The zero value is ready to use, and is
+// safe for concurrent use.
 type Gate struct {
 	passed monotime.Time
 }

@@ -8,26 +8,26 @@ import (
 )
 
 const (
-	// Moment is a patience for calls that don't usually wait.
+	// Moment is the patience argument for calls that don't usually wait.
 	Moment = 100 * time.Millisecond
 
 	// A Guard looks at the probes every pollInterval. It gives up if one system call outlasts
-	// stallPolls of them. Counting polls rather than time ignores a pause of the process.
+	// stallPolls polls. Counting polls rather than time ignores a pause of the process.
 	pollInterval = 100 * time.Millisecond
 	stallPolls   = 4
 	// wakePolls is the number of polls between two probes that a Guard asks for.
 	wakePolls = 10
 )
 
-// Guard runs one kind of call, which may wait for a disk or for a lock whose holder does. The zero
-// value is ready to use, and is safe for concurrent use.
+// Guard runs one kind of call, which may wait for a disk or for a lock whose holder waits for a
+// disk. The zero value is ready to use, and is safe for concurrent use.
 type Guard struct {
 	abandoned atomic.Int32 // calls that Call has given up, and that haven't returned
 }
 
 // Call returns the result of f. It gives up, and returns false, if f takes longer than patience
-// while a file system of w doesn't answer. f then goes on, and g runs no further call until it has
-// returned. A panic of f reaches the caller.
+// while a file system of w doesn't answer. f then keeps running, and g refuses further calls until f has
+// returned. A panic of f reaches the caller, unless Call has given up.
 func Call[T any](w *Watch, g *Guard, patience time.Duration, f func() T) (result T, ok bool) {
 	if w == nil {
 		return f(), true
@@ -77,8 +77,8 @@ func (g *Guard) run(w *Watch, patience time.Duration, f func()) bool {
 	return true
 }
 
-// stallsBefore waits until done is closed, and returns false. After patience, it returns true as
-// soon as a file system stalls.
+// stallsBefore reports whether a file system stalls before done is closed. It begins to check once
+// patience has passed.
 func (w *Watch) stallsBefore(done <-chan struct{}, patience time.Duration) bool {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()

@@ -59,7 +59,7 @@ type Options struct {
 	// in memory. While the file hangs, they go to standard error too.
 	MayHang bool
 
-	// Report, if set, receives the errors of rotation and the number of dropped lines instead of this log.
+	// Report, if set, replaces this log for errors of rotation and for the number of dropped lines.
 	Report *slog.Logger
 
 	// Count, if set, is called with the level of each record written. It must be fast
@@ -128,8 +128,8 @@ func (l *Log) Reopen() error {
 	return l.reopenLocked()
 }
 
-// Close writes the waiting lines, and closes the file. Later records go to standard error if Options.Stderr is set,
-// and are discarded otherwise.
+// Close writes the waiting lines, and closes the file. Later records go to standard error if
+// Options.Stderr is set, and are discarded otherwise.
 func (l *Log) Close() error {
 	l.toFile.wait()
 	l.toStderr.wait()

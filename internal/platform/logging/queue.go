@@ -16,7 +16,7 @@ const (
 )
 
 // queue passes lines to an output that may hang. A caller normally waits until its line is written,
-// so that a crash loses none. Once a caller has waited in vain, none waits until the queue is empty.
+// so that a crash loses none. After a caller has timed out, no caller waits until the queue has drained.
 type queue struct {
 	write   func(line []byte) error
 	dropped func(lines int) // is called when the output has caught up; may be nil
@@ -24,8 +24,8 @@ type queue struct {
 	mu       sync.Mutex
 	lines    []*queuedLine
 	size     int
-	isBehind bool
-	lost     int           // lines that had no room
+	isBehind bool          // a caller has timed out, and the queue hasn't drained since
+	lost     int           // lines that were dropped because the queue was full
 	flushed  chan struct{} // closed when flush returns; nil while it doesn't run
 }
 
@@ -35,7 +35,7 @@ type queuedLine struct {
 	written chan struct{}
 }
 
-// add queues a line. It reports whether the line was written in time, and then returns the error of that.
+// add queues a line. It reports whether the line was written in time, and if so returns the write's error.
 func (q *queue) add(text []byte) (isWritten bool, err error) {
 	line, mayWait := q.push(text)
 	if !mayWait {
@@ -92,7 +92,7 @@ func (q *queue) flush(flushed chan<- struct{}) {
 	}
 }
 
-// pop returns the oldest line, or else the number of lost ones. If there is neither, flush must return.
+// pop returns the oldest line, or else the number of dropped lines. With neither, flush must return.
 func (q *queue) pop() (line *queuedLine, lost int) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

@@ -67,7 +67,7 @@ func Snapshots[I any](r *Registry) (snapshots []I) {
 		if !typ.Implements(reflect.TypeFor[I]()) {
 			continue
 		}
-		snapshot, _ := r.read(c)
+		snapshot, _ := r.read(c) // a stuck snapshot is nil, which implements nothing
 		if s, ok := snapshot.(I); ok && (typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
 			snapshots = append(snapshots, s)
 		}
@@ -76,12 +76,12 @@ func Snapshots[I any](r *Registry) (snapshots []I) {
 }
 
 // MarshalJSON returns the snapshots of all components as one object, in the order of
-// publication. The key "stuck" lists those that wait for a disk; see UseWatch.
+// publication. The key "stuck" lists the components that wait for a disk; see UseWatch.
 func (r *Registry) MarshalJSON() ([]byte, error) {
 	object := []byte{'{'}
 	var stuck []string
-	last := component{name: "stuck", read: func() any { return stuck }, guard: new(diskwatch.Guard), typedNil: &stuck}
-	for _, c := range slices.Concat(r.published(), []component{last}) {
+	stuckList := component{name: "stuck", read: func() any { return stuck }, guard: new(diskwatch.Guard), typedNil: &stuck}
+	for _, c := range slices.Concat(r.published(), []component{stuckList}) {
 		snapshot, ok := r.read(c)
 		if !ok {
 			stuck = append(stuck, cmp.Or(c.name, snapshotType(c).Name()))

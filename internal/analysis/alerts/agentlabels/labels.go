@@ -24,7 +24,8 @@ type LabelOptions struct {
 	// Epoch returns a number that changes whenever labels or groups do. While it stays the same,
 	// cached labels outlive MaxAge. It is nil if the database can't tell.
 	Epoch func() uint64
-	// LastGroups returns the groups of a removed agent, whose events may still wait in the spool. It may be nil.
+	// LastGroups returns the groups of a removed agent, whose events may still wait in the spool.
+	// It may be nil.
 	LastGroups func(agent.ID, agent.NameHash) (groups []string, isRemoved bool)
 }
 

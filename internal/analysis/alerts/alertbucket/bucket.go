@@ -44,7 +44,7 @@ type Bucket struct {
 
 	listings, ranges *cache
 	snapshots        *atomic.Uint64 // the number of the last snapshot
-	snapshot         uint64         // 0 unless this Bucket is one
+	snapshot         uint64         // the number of this snapshot; 0 if the Bucket is no snapshot
 }
 
 // New returns a Bucket that sends each request to store.
@@ -115,7 +115,7 @@ func (b *Bucket) listStore(ctx context.Context, folder string, limit int) (names
 	return slices.Compact(names), nil
 }
 
-// CheckListing returns an error if the keys can't list the bucket. It sends one request.
+// CheckListing returns an error if the access keys can't list the bucket. It sends one request.
 func (b *Bucket) CheckListing(ctx context.Context) error {
 	for _, err := range b.store.List(ctx, objectstore.Query{Folders: true}) {
 		return err

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// All snapshots of a Bucket share these bounds. Listings have their own, so that reading doesn't evict them.
+	// All snapshots of a Bucket share these bounds. Listings have a separate cache, so ranges can't evict them.
 	maxListingBytes = 16 << 20
 	maxRangeBytes   = 48 << 20
 
@@ -21,7 +21,7 @@ const (
 )
 
 // Snapshot returns a Bucket that repeats the store's first answer to each request, for as long as the
-// cache has room for it. It doesn't see later uploads, so the caller decides when to take another.
+// cache has room for it. It doesn't see later uploads, so the caller decides when to take a new snapshot.
 func (b *Bucket) Snapshot() *Bucket {
 	s := *b
 	s.snapshot = b.snapshots.Add(1)
@@ -51,7 +51,10 @@ type answer struct {
 
 // isUnreadable reports whether the object is gone or archived.
 func (a answer) isUnreadable() bool {
-	return errors.Is(a.err, objectstore.ErrNotFound) || a.err != nil && objectstore.CauseOf(a.err) == objectstore.Archived
+	if a.err == nil {
+		return false
+	}
+	return errors.Is(a.err, objectstore.ErrNotFound) || objectstore.CauseOf(a.err) == objectstore.Archived
 }
 
 func (a answer) isCacheable() bool {
@@ -109,10 +112,12 @@ func (c *cache) find(r request) (_ answer, ok bool) {
 	return e.answer, true
 }
 
-// add returns a, or the answer of a concurrent caller that was faster.
+// add caches a unless it is too large, and returns it. If a concurrent caller was faster, add returns
+// that caller's answer.
 func (c *cache) add(r request, a answer) answer {
 	const stringBytes = 16
-	e := &cacheEntry{request: r, answer: a, bytes: entryBytes + len(r.name) + len(a.data), added: time.Now(), used: time.Now()}
+	e := &cacheEntry{request: r, answer: a, added: time.Now(), used: time.Now()}
+	e.bytes = entryBytes + len(r.name) + len(a.data)
 	for _, name := range a.names {
 		e.bytes += stringBytes + len(name)
 	}
@@ -141,7 +146,7 @@ func (c *cache) trim(since time.Time) {
 	}
 }
 
-// remove needs c.mu.
+// remove evicts an entry. The caller holds c.mu.
 func (c *cache) remove(element *list.Element) {
 	e := c.byUse.Remove(element).(*cacheEntry)
 	delete(c.byRequest, e.request)

@@ -15,12 +15,12 @@ type Held struct {
 	Since int64      `json:"since,omitempty"` // the node has left out the records before this millisecond
 
 	// Others is a digest of the node's backlog, and of the uploads of files that it no longer has.
-	// It is 0 from Testudo 0.4.
+	// A node with Testudo 0.4 leaves it 0.
 	Others uint64 `json:"others,omitempty"`
 }
 
 // Stamp returns a digest that changes if the node may have uploaded anything but the new records of
-// its files. While it stays, an earlier listing of the node's folder has all that a search needs.
+// its files. While the digest is unchanged, a search can reuse an earlier listing of the node's folder.
 func (h *Held) Stamp() [sha256.Size]byte {
 	text := fmt.Append(nil, h.Disk, h.Others, h.Links)
 	for _, f := range h.Files {
@@ -59,8 +59,8 @@ type HeldFile struct {
 	Unsent *Unsent `json:"unsent_records,omitempty"` // nil if all are uploaded
 }
 
-// HasBacklog reports whether records wait that the node's process hasn't just written. A restore may
-// have added them, so the bucket may have them already.
+// HasBacklog reports whether the file has unsent records other than the running process's new ones.
+// A restore may have added these records, so the bucket may have them already.
 func (f *HeldFile) HasBacklog() bool {
 	if f.Unsent == nil {
 		return false

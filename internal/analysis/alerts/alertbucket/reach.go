@@ -64,13 +64,13 @@ func (b *Bucket) Reach(ctx context.Context, f Folder, days []int, until int64) (
 	return r, nil
 }
 
-// Beginning is the start of a folder's uploads. It is zero if that is unknown.
+// Beginning is the start of a folder's uploads. The zero value means that the start is unknown.
 type Beginning struct {
 	Oldest  int64 // the time of the first record
 	IsFirst bool  // the node had no earlier file
 }
 
-// Beginning returns the start of a folder's uploads. firstDay is the first result of Days.
+// Beginning returns the start of a folder's uploads. firstDay is the oldest day that Days returns.
 func (b *Bucket) Beginning(ctx context.Context, f Folder, firstDay int) (Beginning, error) {
 	objects, err := b.Objects(ctx, f, firstDay)
 	if err != nil {

@@ -50,7 +50,7 @@ type Options struct {
 	// Commit is called before data is appended to the files, with the events and changes of
 	// the same batches; see spool.Spool.Commit. It may be nil.
 	Commit func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
-	// Prepare is the cheaper form of Commit; see spool.Spool.Prepare. It may be nil.
+	// Prepare is like Commit, but doesn't sync; see spool.Spool.Prepare. It may be nil.
 	Prepare func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
 
 	Index *alertindex.Indexer // gets the drafts of the JSON records; may be nil

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/spool"
 )
 
-// This file ties the records to their events, so that no crash or power failure loses or repeats one.
+// This file ties the records to their events, so that no crash or power failure loses or repeats a record.
 
 // commit holds what Options.Commit needs besides the files' data.
 type commit struct {
@@ -86,8 +86,9 @@ func (w *Writer) unprepared() (outputs []spool.Output, err error) {
 	return outputs, nil
 }
 
-// Secure is like Commit for a caller that may come for each event of a flood. It waits for the disk
-// at most once in secureInterval. In between it only prepares the batches, which a crash can't undo.
+// Secure is like Commit, but is cheap enough to call for each event of a flood. It syncs at most once
+// in secureInterval. In between it only prepares the batches, which then survive a crash but not a
+// power failure.
 func (w *Writer) Secure() bool {
 	if w.prepare() {
 		return true
@@ -117,7 +118,10 @@ func (w *Writer) prepare() bool {
 		return false
 	}
 	outputs, err := w.unprepared()
-	if err != nil || w.o.Prepare(w.staged.finished, w.staged.changes, outputs) != nil {
+	if err == nil {
+		err = w.o.Prepare(w.staged.finished, w.staged.changes, outputs)
+	}
+	if err != nil {
 		return false // the commit reports the error
 	}
 	for _, f := range w.files {

@@ -55,7 +55,7 @@ type file struct {
 	openErr  error     // why the last attempt to rotate or reopen the file failed, or nil
 	writing  []byte    // data that is being written to the file; new data goes to waiting
 	written  int       // how many bytes of that buffer have reached the file
-	prepared int       // how many of the following bytes Options.Prepare has got
+	prepared int       // how many bytes after the written ones were passed to Options.Prepare
 	pending  records   // summary of the records in f.writing
 	isDirty  bool      // has been written to
 
@@ -171,7 +171,8 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 // syncDirectories syncs the directories above a file, up to Options.Dir. The spool restores a file's
 // records after a power failure only if the file exists.
 func (w *Writer) syncDirectories(path string) error {
-	for top := filepath.Clean(w.o.Dir); path != top && path != filepath.Dir(path); {
+	top := filepath.Clean(w.o.Dir)
+	for path != top && path != filepath.Dir(path) {
 		path = filepath.Dir(path)
 		if err := openfile.Sync(os.OpenFile, path); err != nil {
 			return err

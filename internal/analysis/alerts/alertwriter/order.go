@@ -11,8 +11,8 @@ import (
 )
 
 // openDay opens f's file for the day on which now falls. Normally it appends to that day's
-// highest-numbered file. It starts a new file if that one is finished, and after the date has gone
-// back. It records the dayfile.Order first, so that no reader misses or repeats a file.
+// highest-numbered file. It starts a new file if that file is finished, or if the date has gone
+// back. It saves the dayfile.Order first, so that no reader misses or repeats a file.
 func (w *Writer) openDay(f *file, now time.Time) error {
 	dir := filepath.Join(w.o.Dir, f.folder.name)
 	files := f.series.Files(dir)
@@ -48,10 +48,12 @@ func (w *Writer) openDay(f *file, now time.Time) error {
 func (w *Writer) isFinished(path string, isDaySigned bool) bool {
 	info, err := os.Lstat(path)
 	isTooLarge := err == nil && w.o.MaxSize > 0 && info.Size() > w.o.MaxSize
-	return isTooLarge || err == nil && isDaySigned || exists(path+".gz")
+	isSigned := err == nil && isDaySigned
+	return isTooLarge || isSigned || exists(path+".gz")
 }
 
-// linkedFile returns the file that was written last, or the zero ID if no link tells.
+// linkedFile returns the day file that f's hard link names, which is the file that was written last.
+// It returns the zero ID if there is none. It sorts files in place.
 func linkedFile(f *file, dir string, files []dayfile.ID) dayfile.ID {
 	link, err := os.Stat(filepath.Join(dir, f.link))
 	if err != nil {
@@ -59,7 +61,8 @@ func linkedFile(f *file, dir string, files []dayfile.ID) dayfile.ID {
 	}
 	slices.SortFunc(files, dayfile.ID.Compare)
 	for _, id := range slices.Backward(files) {
-		if info, err := os.Stat(filepath.Join(dir, f.series.Name(id))); err == nil && os.SameFile(link, info) {
+		info, err := os.Stat(filepath.Join(dir, f.series.Name(id)))
+		if err == nil && os.SameFile(link, info) {
 			return id
 		}
 	}

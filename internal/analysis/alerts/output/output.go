@@ -135,7 +135,9 @@ func (o *Output) rotationTime() time.Time {
 		return time.Now()
 	}
 	now := time.Now().Add(-quietDelay)
-	if zone := cmp.Or(o.o.Files.Zone, time.Local); now.After(clock) && dayfile.DayOf(now.In(zone)) != dayfile.DayOf(clock.In(zone)) {
+	zone := cmp.Or(o.o.Files.Zone, time.Local)
+	isOtherDay := dayfile.DayOf(now.In(zone)) != dayfile.DayOf(clock.In(zone))
+	if now.After(clock) && isOtherDay {
 		return now
 	}
 	return clock

@@ -120,8 +120,8 @@ func (in *Input) countRefusal(sender string, from netip.Addr, r refusal) {
 	})
 }
 
-// Run clears the warnings that have expired, until ctx ends. It then waits for the
-// batches that are still being written.
+// Run clears the warnings that have expired, until ctx ends. It then waits for the batches that are
+// still being written.
 func (in *Input) Run(ctx context.Context) error {
 	defer in.writers.Wait()
 	t := &in.tally
@@ -129,7 +129,7 @@ func (in *Input) Run(ctx context.Context) error {
 		t.mu.Lock()
 		t.warning.Update(time.Now(), t.invalid, nil) // the count hasn't grown, so no description is needed
 		t.mu.Unlock()
-		in.triers.expire()
+		in.endedTokens.expire()
 	}
 	return nil
 }

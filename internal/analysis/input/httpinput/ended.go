@@ -12,7 +12,8 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// This file reports the senders that keep trying with an ended token.
+// This file reports the senders that keep trying with an ended token, which is a removed or an
+// unknown token.
 
 // tokenRemoved means that a sender keeps trying with a token that was removed; shippers drop the
 // refused logs (docs/reference/http-input.md#ended-tokens).
@@ -34,19 +35,20 @@ const (
 	// A sender keeps trying once it has sent the same token minTries times, over at least minTrying.
 	minTries  = 3
 	minTrying = 3 * time.Second
-	// It has stopped after twice its longest pause, within these limits.
+	// A sender has stopped once it has been quiet for twice its longest pause, within these limits.
 	minQuiet, maxQuiet = 5 * time.Minute, 2 * time.Hour
-	// forgetTime lets a daily job reach minTries.
+	// forgetTime is how long a quiet client is remembered. It lets a daily job reach minTries.
 	forgetTime = 25 * time.Hour
 
-	maxTriers = 1024
-	maxNamed  = 5
+	maxRefusedClients = 1024
+	maxNamed          = 5 // how many clients a condition describes
 )
 
 // EndedToken is an ErrToken for a token that has the form of a real one.
 type EndedToken struct {
-	Hash    string
-	Name    string    // of its sender, or ""; only the token itself says so unless it was removed
+	Hash string
+	// Name is the sender's name, or "". For an unknown token it comes from the token, and may be forged.
+	Name    string
 	Removed time.Time // zero if the cluster has no record of the token
 	// HasSuccessor is set if a sender of that name has a valid token.
 	HasSuccessor bool
@@ -57,13 +59,13 @@ func (*EndedToken) Unwrap() error { return ErrToken }
 
 func (t *EndedToken) isUnknown() bool { return t.Removed.IsZero() }
 
-type trierKey struct {
+type clientKey struct {
 	hash    string
 	address netip.Addr
 }
 
-// trier is an address that has tried an ended token.
-type trier struct {
+// refusedClient is an address that has sent an ended token.
+type refusedClient struct {
 	token        EndedToken
 	address      netip.Addr
 	tries        int
@@ -72,151 +74,153 @@ type trier struct {
 
 	isReported   bool
 	hasSucceeded bool // the address has used a valid token of this sender
-	isShared     bool // it has tried again after that, so several shippers have this address
+	isShared     bool // it has sent the ended token again since, so several shippers share the address
 }
 
-// triers follows the tries with ended tokens. It is safe for concurrent use.
-type triers struct {
+// refusedClients tracks the requests with ended tokens. It is safe for concurrent use.
+type refusedClients struct {
 	health *status.Board
 
 	mu  sync.Mutex
-	all map[trierKey]*trier
+	all map[clientKey]*refusedClient
 }
 
 // noteTry counts a request with an ended token.
-func (ts *triers) noteTry(token *EndedToken, from netip.Addr) {
+func (cs *refusedClients) noteTry(token *EndedToken, from netip.Addr) {
 	now := time.Now()
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	key := trierKey{token.Hash, from}
-	t := ts.all[key]
-	if t == nil {
-		ts.makeRoom()
-		t = &trier{address: from, first: now, last: now}
-		ts.all[key] = t
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	key := clientKey{token.Hash, from}
+	c := cs.all[key]
+	if c == nil {
+		cs.makeRoom()
+		c = &refusedClient{address: from, first: now, last: now}
+		cs.all[key] = c
 	}
-	hasChanged := t.token != *token
-	t.token = *token
-	t.tries++
-	t.longestPause = max(t.longestPause, now.Sub(t.last))
-	t.last = now
-	t.isShared = t.hasSucceeded
-	keepsTrying := t.tries >= minTries && now.Sub(t.first) >= minTrying
-	if keepsTrying && (hasChanged || !t.isReported) {
-		t.isReported = true
-		ts.report()
+	hasChanged := c.token != *token
+	c.token = *token
+	c.tries++
+	c.longestPause = max(c.longestPause, now.Sub(c.last))
+	c.last = now
+	c.isShared = c.hasSucceeded
+	keepsTrying := c.tries >= minTries && now.Sub(c.first) >= minTrying
+	if keepsTrying && (hasChanged || !c.isReported) {
+		c.isReported = true
+		cs.report()
 	}
 }
 
-// makeRoom forgets a trier if there are too many. It prefers one that may be a stranger's guess, and
-// chooses at random, so that guesses can't always displace the same sender.
-func (ts *triers) makeRoom() {
-	if len(ts.all) < maxTriers {
+// makeRoom evicts a client of the lowest weight if there are too many. It chooses among them at random,
+// so that a stranger's guesses can't always displace the same sender.
+func (cs *refusedClients) makeRoom() {
+	if len(cs.all) < maxRefusedClients {
 		return
 	}
-	var least trierKey
-	for key, t := range ts.all {
-		if other := ts.all[least]; other == nil || t.weight() < other.weight() {
+	var least clientKey
+	for key, c := range cs.all {
+		if other := cs.all[least]; other == nil || c.weight() < other.weight() {
 			least = key
 		}
 	}
-	delete(ts.all, least)
+	delete(cs.all, least)
 }
 
-func (t *trier) weight() int {
+// weight is lower for a client that is more likely to be a stranger.
+func (c *refusedClient) weight() int {
 	switch {
-	case !t.token.isUnknown():
+	case !c.token.isUnknown():
 		return 2
-	case t.isReported:
+	case c.isReported:
 		return 1
 	}
 	return 0
 }
 
-// noteSuccess ends the reports about an address that has got a valid token.
-func (ts *triers) noteSuccess(sender string, from netip.Addr) {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
+// noteSuccess ends the reports about an address that has sent a valid token.
+func (cs *refusedClients) noteSuccess(sender string, from netip.Addr) {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
 	hasChanged := false
-	for _, t := range ts.all {
-		isSame := t.address == from && (t.token.Name == sender || t.token.Name == "")
-		if isSame && !t.isShared {
-			hasChanged = hasChanged || t.isReported
-			t.hasSucceeded = true
-			t.isReported = false
+	for _, c := range cs.all {
+		isSame := c.address == from && (c.token.Name == sender || c.token.Name == "")
+		if isSame && !c.isShared {
+			hasChanged = hasChanged || c.isReported
+			c.hasSucceeded = true
+			c.isReported = false
 		}
 	}
 	if hasChanged {
-		ts.report()
+		cs.report()
 	}
 }
 
 // expire ends the reports about the addresses that have stopped trying.
-func (ts *triers) expire() {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	for key, t := range ts.all {
-		quiet := time.Since(t.last)
-		if quiet > min(max(2*t.longestPause, minQuiet), maxQuiet) {
-			t.isReported = false
+func (cs *refusedClients) expire() {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	for key, c := range cs.all {
+		quiet := time.Since(c.last)
+		if quiet > min(max(2*c.longestPause, minQuiet), maxQuiet) {
+			c.isReported = false
 		}
 		if quiet > forgetTime {
-			delete(ts.all, key)
+			delete(cs.all, key)
 		}
 	}
-	ts.report()
+	cs.report()
 }
 
 // report raises or clears both conditions. They are separate, because anybody can make up an
-// unknown token. The caller holds ts.mu.
-func (ts *triers) report() {
-	var removed, unknown []*trier
-	for _, t := range ts.all {
+// unknown token. The caller holds cs.mu.
+func (cs *refusedClients) report() {
+	var removed, unknown []*refusedClient
+	for _, c := range cs.all {
 		switch {
-		case !t.isReported:
-		case t.token.isUnknown():
-			unknown = append(unknown, t)
+		case !c.isReported:
+		case c.token.isUnknown():
+			unknown = append(unknown, c)
 		default:
-			removed = append(removed, t)
+			removed = append(removed, c)
 		}
 	}
-	ts.raise(tokenRemoved, removed, "")
-	ts.raise(tokenUnknown, unknown, " The token is newer than a backup that was restored, belongs to another cluster, or is mistyped.")
+	cs.raise(tokenRemoved, removed, "")
+	cs.raise(tokenUnknown, unknown,
+		" The token is newer than a backup that was restored, belongs to another cluster, or is mistyped.")
 }
 
-func (ts *triers) raise(condition status.Declaration, reported []*trier, cause string) {
+func (cs *refusedClients) raise(condition status.Declaration, reported []*refusedClient, cause string) {
 	if len(reported) == 0 {
-		ts.health.Clear(condition)
+		cs.health.Clear(condition)
 		return
 	}
-	slices.SortFunc(reported, func(a, b *trier) int {
+	slices.SortFunc(reported, func(a, b *refusedClient) int {
 		return cmp.Or(a.first.Compare(b.first), a.address.Compare(b.address), cmp.Compare(a.token.Hash, b.token.Hash))
 	})
 	var facts []string
-	for _, t := range reported[:min(len(reported), maxNamed)] {
-		facts = append(facts, t.describe())
+	for _, c := range reported[:min(len(reported), maxNamed)] {
+		facts = append(facts, c.describe())
 	}
 	if others := len(reported) - len(facts); others > 0 {
 		facts = append(facts, fmt.Sprintf("So do %d more.", others))
 	}
-	ts.health.Raise(condition, strings.Join(facts, " ")+cause+" Shippers drop the refused logs.", reported[0].remedy())
+	cs.health.Raise(condition, strings.Join(facts, " ")+cause+" Shippers drop the refused logs.", reported[0].remedy())
 }
 
-func (t *trier) describe() string {
+func (c *refusedClient) describe() string {
 	who := "A sender"
-	if t.token.Name != "" {
-		who = "Sender " + t.token.Name
+	if c.token.Name != "" {
+		who = "Sender " + c.token.Name
 	}
 	reason := "that this cluster doesn't know"
-	if !t.token.isUnknown() {
-		reason = "that was removed on " + t.token.Removed.UTC().Format(time.DateOnly)
+	if !c.token.isUnknown() {
+		reason = "that was removed on " + c.token.Removed.UTC().Format(time.DateOnly)
 	}
-	return fmt.Sprintf("%s at %s keeps sending logs with a token %s.", who, t.address, reason)
+	return fmt.Sprintf("%s at %s keeps sending logs with a token %s.", who, c.address, reason)
 }
 
-func (t *trier) remedy() string {
-	command := "testudo senders add " + cmp.Or(t.token.Name, "NAME")
-	if t.token.HasSuccessor {
+func (c *refusedClient) remedy() string {
+	command := "testudo senders add " + cmp.Or(c.token.Name, "NAME")
+	if c.token.HasSuccessor {
 		command += " --renew"
 	}
 	return "If the shipper is yours, give it a valid token, and send the refused logs again; '" + command +

@@ -82,10 +82,10 @@ func TestEndedToken_IsReportedUntilItsSenderSucceedsOrStops(t *testing.T) {
 		s.want(1, "sender-token-unknown", "Sender hourly at 192.0.2.3", "backup", "'testudo senders add hourly'")
 		time.Sleep(forgetTime)
 		s.want(0)
-		s.triers.mu.Lock()
-		defer s.triers.mu.Unlock()
-		if n := len(s.triers.all); n > 0 {
-			t.Errorf("%d triers stay", n)
+		s.endedTokens.mu.Lock()
+		defer s.endedTokens.mu.Unlock()
+		if n := len(s.endedTokens.all); n > 0 {
+			t.Errorf("%d refused clients stay", n)
 		}
 	})
 }
@@ -95,7 +95,7 @@ func TestEndedToken_StrangersHideNoSender(t *testing.T) {
 		s := newShippers(t)
 		s.send("wrong", "192.0.2.9", 100, time.Second)
 		s.send("removed-app", "192.0.2.1", minTries-1, minTrying)
-		for i := range 2 * maxTriers {
+		for i := range 2 * maxRefusedClients {
 			s.send(fmt.Sprint("unknown-guess", i), "192.0.2.9", 1, time.Millisecond)
 		}
 		s.want(0)
@@ -105,10 +105,10 @@ func TestEndedToken_StrangersHideNoSender(t *testing.T) {
 			s.send(fmt.Sprint("unknown-forged", i), "192.0.2.9", minTries, minTrying)
 		}
 		s.want(2, "Sender app", "Sender billing", "So do 16 more")
-		s.triers.mu.Lock()
-		defer s.triers.mu.Unlock()
-		if n := len(s.triers.all); n > maxTriers {
-			t.Errorf("got %d triers", n)
+		s.endedTokens.mu.Lock()
+		defer s.endedTokens.mu.Unlock()
+		if n := len(s.endedTokens.all); n > maxRefusedClients {
+			t.Errorf("got %d refused clients", n)
 		}
 	})
 }

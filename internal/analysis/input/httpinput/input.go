@@ -46,8 +46,8 @@ type Spool interface {
 
 // Config configures an Input.
 type Config struct {
-	// Identify returns the owner of a token, or ErrToken with any former owner. That may be an
-	// *EndedToken. Another error means that this node can't tell at present.
+	// Identify returns the owner of a token, or ErrToken with any former owner. ErrToken may come as
+	// an *EndedToken. Any other error means that this node can't tell at present.
 	Identify func(ctx context.Context, token string) (Sender, error)
 	Spool    Spool // nil if the analysis is external
 
@@ -58,22 +58,22 @@ type Config struct {
 
 // Input answers senders' requests. It is safe for concurrent use.
 type Input struct {
-	cfg       Config
-	maxMemory int64
-	memory    admit.Quota[string] // the bodies in memory, by sender
-	storing   admit.Quota[string] // the large batches that are on their way into the spool
-	writers   sync.WaitGroup      // see store; memory bounds their number
-	tally     tally
-	triers    triers
+	cfg         Config
+	maxMemory   int64
+	memory      admit.Quota[string] // the bodies in memory, by sender
+	storing     admit.Quota[string] // the large batches that are on their way into the spool
+	writers     sync.WaitGroup      // the goroutines of store; the memory quota bounds their number
+	tally       tally
+	endedTokens refusedClients
 }
 
 // New returns an Input.
 func New(cfg Config) *Input {
 	return &Input{
-		cfg:       cfg,
-		maxMemory: max(gctune.Fit[int64](4*maxBody), 2*maxBody),
-		tally:     tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
-		triers:    triers{health: cfg.Health, all: map[trierKey]*trier{}},
+		cfg:         cfg,
+		maxMemory:   max(gctune.Fit[int64](4*maxBody), 2*maxBody),
+		tally:       tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
+		endedTokens: refusedClients{health: cfg.Health, all: map[clientKey]*refusedClient{}},
 	}
 }
 
@@ -96,10 +96,10 @@ func (in *Input) Answer(r Request) Answer {
 	sender, err := in.cfg.Identify(r.HTTP.Context(), tokenOf(r.HTTP))
 	if err == nil {
 		r.Accepted()
-		in.triers.noteSuccess(sender.Name, r.From)
+		in.endedTokens.noteSuccess(sender.Name, r.From)
 		events, err = in.take(r, sender)
 	} else if ended, ok := errors.AsType[*EndedToken](err); ok {
-		in.triers.noteTry(ended, r.From)
+		in.endedTokens.noteTry(ended, r.From)
 	}
 	if err != nil {
 		refused := refusalOf(err)
@@ -137,7 +137,8 @@ func (in *Input) take(r Request, sender Sender) (int, error) {
 	return checked.events, in.store(r.HTTP.Context(), sender, parse, checked.bytes, body.release)
 }
 
-// readBatch reads a request's batch into body, and checks it. The writer has counted its events and bytes.
+// readBatch reads a request's batch into body, and checks it. The returned writer has counted the
+// batch's events and bytes.
 func readBatch(r Request, sender Sender, body *buffer) (batch, *writer, error) {
 	if err := body.read(r); err != nil {
 		return nil, nil, err

@@ -133,7 +133,7 @@ func TestAnswer_AnOversizedBatchLeavesRoomForOthers(t *testing.T) {
 	})
 }
 
-// slowSpool is a spool whose syncs end when they get their result.
+// slowSpool is a spool whose syncs wait for a value from results, and return it.
 type slowSpool struct {
 	Spool
 	results chan error

@@ -29,7 +29,8 @@ var (
 )
 
 // store returns once a checked batch of size bytes is on disk. Nothing interrupts a write to a
-// hanging disk, so another goroutine writes. It calls done when it no longer needs the batch.
+// hanging disk, so another goroutine writes. That goroutine calls done when it no longer needs the
+// batch, which may be after store has returned.
 func (in *Input) store(ctx context.Context, sender Sender, parse batch, size int64, done func()) error {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()

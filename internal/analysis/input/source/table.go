@@ -169,7 +169,7 @@ func (s *Shard) sweep(now int64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, n := range s.byID {
-		idle := max(now-n.last, n.last-now) // the latter if the clock was ahead
+		idle := max(now-n.last, n.last-now) // n.last is in the future if the clock was ahead
 		sender := n.Sender()
 		isCrowded := t.full[sender] != 0 || t.full[Sender{Class: sender.Class}] != 0
 		if idle > keepIdle || isCrowded && idle > keepCrowded {

@@ -215,8 +215,9 @@ func (c Catalogue) Held(listing *alertindex.Listing) (held alertbucket.Held, fai
 	return held, failure
 }
 
-// digestOthers returns alertbucket.Held.Others. stateNames has the state files of the held files. A state
-// outlives its file, so it also reveals a file that was added, uploaded and deleted between two searches.
+// digestOthers returns alertbucket.Held.Others. stateNames names the state files of the held files.
+// A state file outlives its day file, so the digest also reveals a day file that was added, uploaded and
+// deleted between two searches.
 func (c Catalogue) digestOthers(files []alertbucket.HeldFile, stateNames map[string]bool) uint64 {
 	digest := fnv.New64a()
 	for _, f := range files {
@@ -225,7 +226,7 @@ func (c Catalogue) digestOthers(files []alertbucket.HeldFile, stateNames map[str
 		}
 	}
 	for _, entry := range c.listStates() {
-		isState := strings.HasSuffix(entry.Name(), ".json") // and no temporary file
+		isState := strings.HasSuffix(entry.Name(), ".json") // excludes temporary files
 		if !isState || stateNames[entry.Name()] {
 			continue
 		}

@@ -120,7 +120,7 @@ func catalogueAt(s Settings, archives bool, defaultEndpoint string) Catalogue {
 	}
 }
 
-// Target returns a text that differs for another bucket, endpoint or name of the node.
+// Target returns a key that identifies the bucket, its endpoint and the node's name.
 func (c Catalogue) Target() string { return path.Base(c.states) }
 
 const stateForm = "%d-%016x.json"

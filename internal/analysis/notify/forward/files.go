@@ -29,8 +29,8 @@ func (o fileOrder) isBefore(a, b position) bool {
 	return o.compare(a.File, b.File) < 0
 }
 
-// listFiles returns the names of a source's day files in dir, in their order, and the
-// directories that it can't list. Compressed files are listed without their ".gz".
+// listFiles returns the names of a source's day files in dir, in the order of writing. It also returns
+// that order, and the directories that it can't list. Compressed files are listed without their ".gz".
 func listFiles(dir string, source Source) (names []string, order fileOrder, unreadable []dayfile.Unreadable) {
 	unreadable = dayfile.Walk(dir, func(name string, _ fs.DirEntry) {
 		if name = strings.TrimSuffix(name, ".gz"); source.hasFile(name) {

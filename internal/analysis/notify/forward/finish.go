@@ -11,20 +11,21 @@ import (
 // Unfinished is a destination that still lacks alerts.
 type Unfinished struct {
 	Name  string
-	Bytes int64  // the size of the files from its oldest waiting alert on
+	Bytes int64  // the size of its backlog
 	Error string // why its latest attempt has failed, or ""
 }
 
-// Finish says that no record was written since until, nor will be. The destinations then send their
-// backlogs at once, whatever their delays and hourly limits. Finish returns those that aren't done;
-// call it again with the same time until there are none.
+// Finish makes the destinations send their backlogs at once, whatever their delays and hourly limits.
+// The analysis must have written its last record before until. Finish returns the destinations that
+// aren't done; call it again with the same time until there are none.
 func (p *Pool) Finish(until time.Time) (rest []Unfinished) {
 	all, retained := p.current()
 	for _, f := range all {
 		if f.isFinal.CompareAndSwap(false, true) {
 			wakeup.Notify(f.finishing)
 		}
-		if f.isDone.Load() || f.d.Mirror != nil && f.d.Mirror.Hurry(until) {
+		isDone := f.isDone.Load() || f.d.Mirror != nil && f.d.Mirror.Hurry(until)
+		if isDone {
 			continue
 		}
 		s := f.report()
@@ -36,9 +37,10 @@ func (p *Pool) Finish(until time.Time) (rest []Unfinished) {
 	return rest
 }
 
-// noteDone records that the destination has all alerts, if no more will come.
+// noteDone sets f.isDone if no more alerts will come, and the destination has them all.
 func (f *Forwarder) noteDone() {
-	isWaiting := !f.oldest.IsZero() || len(f.ahead) > 0 || f.unacked > 0 || f.isUnconfirmed() // only this goroutine writes oldest
+	// Reading f.oldest needs no lock, because only this goroutine writes it.
+	isWaiting := !f.oldest.IsZero() || len(f.ahead) > 0 || f.unacked > 0 || f.isUnconfirmed()
 	if f.isAtFinal && !isWaiting {
 		f.isDone.Store(true)
 	}

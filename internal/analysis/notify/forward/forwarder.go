@@ -52,10 +52,10 @@ type Forwarder struct {
 	digest     string      // digest of d.Files
 	isReplaced atomic.Bool // the Pool stops the Forwarder, but the node goes on
 
-	finishing chan struct{} // has an element after Pool.Finish, which ends one pause
+	finishing chan struct{} // Pool.Finish signals it once, to end a pause early
 	isFinal   atomic.Bool   // no further record will be written
-	isAtFinal bool          // the reader has returned the last of these records
-	isDone    atomic.Bool   // the destination has them all
+	isAtFinal bool          // the reader has returned the last record since isFinal was set
+	isDone    atomic.Bool   // the destination has all records
 
 	in       reader
 	current  *filewatch.Watch // watch of the file that the analysis writes

@@ -103,7 +103,7 @@ func (r Reporter) Warn(text string) {
 }
 
 // CloseMirrors lets the mirrors deliver the last records, for a bounded time. Run must have returned.
-// It logs its error, and later calls do nothing.
+// CloseMirrors also logs the error that it returns. Later calls do nothing, and return nil.
 func (p *Pool) CloseMirrors(how Ending) (err error) {
 	all, _ := p.current()
 	p.closing.Do(func() { err = all.closeMirrors(how) })

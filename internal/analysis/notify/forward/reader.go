@@ -44,7 +44,7 @@ type reader struct {
 	dir    string // logs/alerts or logs/archives
 	source Source
 	lost   func(file string, err error) // reports that the rest of a file can't be read
-	trail  *trail                       // nil if the files are read in their order
+	trail  *trail                       // nil if the reader only follows order
 	order  fileOrder                    // as of the last listing
 
 	delivered *delivered // the beginnings of files that open skips; may be nil
@@ -232,7 +232,7 @@ func (r *reader) moveOn(ctx context.Context, names []string, current string, cau
 	switch order := r.order.compare(r.at.File, current); {
 	case current == "":
 		return false, nil
-	case order > 0 && r.trail == nil && len(names) == 1: // all files were deleted, so the present one is new
+	case order > 0 && r.trail == nil && len(names) == 1: // all files were deleted; the current file is new
 		r.lost(r.at.File, fs.ErrNotExist)
 		r.moveTo(position{File: current})
 		return true, nil

@@ -84,7 +84,8 @@ func (f *Forwarder) earliestUnsent(ctx context.Context) time.Time {
 	if p.findFiles(&rest.in) != nil {
 		return p.since
 	}
-	p.files = slices.DeleteFunc(p.files, func(file string) bool { return rest.in.order.compare(file, f.done.File) < 0 })
+	isDelivered := func(file string) bool { return rest.in.order.compare(file, f.done.File) < 0 }
+	p.files = slices.DeleteFunc(p.files, isDelivered)
 	rest.period = p
 	for !rest.atEnd {
 		if a := rest.next(ctx); a != nil && rest.in.order.isBefore(f.done, a.end) {

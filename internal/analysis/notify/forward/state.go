@@ -19,8 +19,11 @@ import (
 )
 
 const (
-	saveAfterSend = time.Second      // interval between saves after deliveries; a power failure during a backlog repeats at most this much
-	saveAfterRead = 30 * time.Second // interval if nothing was sent; a crash then only causes rereading
+	// saveAfterSend is the interval between saves after deliveries. A power failure during a backlog
+	// repeats the deliveries of at most this time.
+	saveAfterSend = time.Second
+	// saveAfterRead is the interval if nothing was sent. A crash then only causes rereading.
+	saveAfterRead = 30 * time.Second
 )
 
 // state is the content of a destination's file in layout.NotifyPositions.
@@ -141,7 +144,7 @@ func (f *Forwarder) saveIfDue() {
 	} else if f.mustNote {
 		f.note()
 	}
-	if f.atEnd && f.isNoteUnsynced { // there is time for it, and a power failure then repeats nothing
+	if f.atEnd && f.isNoteUnsynced { // no alert waits, so sync now; a power failure then repeats nothing
 		f.isNoteUnsynced = false
 		_ = f.noting.Sync() // the next save reports a failing disk
 	}

@@ -46,6 +46,9 @@ func (t trail) leave(dir string, names []string, at position) *trail {
 // current file comes last, because the reader stays there.
 func (t trail) next(dir string, names []string, order fileOrder, from, current string) position {
 	isAllBefore := order.compare(current, t.Since) < 0 // the destination may have begun with a clock that was ahead
+	isJumpedOver := func(name string) bool {
+		return isAllBefore && order.compare(from, name) < 0 && order.compare(name, current) < 0
+	}
 	for _, name := range names {
 		switch end, isKnown := t.Days[dayOf(name)]; {
 		case name == current:
@@ -56,7 +59,7 @@ func (t trail) next(dir string, names []string, order fileOrder, from, current s
 				return end.position
 			}
 		case isKnown && order.compare(name, end.File) < 0:
-		case isKnown, order.compare(name, t.Since) >= 0, isAllBefore && order.compare(from, name) < 0 && order.compare(name, current) < 0:
+		case isKnown, order.compare(name, t.Since) >= 0, isJumpedOver(name):
 			return position{File: name}
 		}
 	}

@@ -69,7 +69,8 @@ func (w *Worker) keep(r *rule.Rule, isCounted bool) {
 	w.rememberOwn(last)
 }
 
-// minClockStep is how many seconds a period must begin in the future to show that the clock was set back.
+// minClockStep is in seconds. An ignore period that begins further in the future shows that the clock
+// was set back.
 const minClockStep = 60
 
 // ignored reports whether the rule's "ignore" attribute still suppresses it after it

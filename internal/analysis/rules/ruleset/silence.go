@@ -124,8 +124,8 @@ func (t Terms) ExpiresBefore(limit time.Time) bool {
 
 // Validity is the period in which a ruleset has the right silences. A zero time is no limit.
 type Validity struct {
-	Lapsed  time.Time // the latest expiry among the silences that it leaves out
-	Expires time.Time // when the first of its silences expires
+	Lapsed  time.Time // the latest expiry among the silences that the ruleset leaves out
+	Expires time.Time // the earliest expiry among the silences in force
 }
 
 // HasExpired reports whether the ruleset must be compiled again: a silence is over, or is in force
