@@ -139,9 +139,9 @@ type instance struct {
 	http        *httpAPI
 	departure   *departure.Steps
 
-	isLeaving  atomic.Bool     // see LeaveBalancers
-	stopWanted <-chan struct{} // closed when the context of Run ends
-	onClosing  func(stage)     // lets a test see the order of closing; may be nil
+	isLeaving  atomic.Bool                     // see LeaveBalancers
+	stopWanted atomic.Pointer[<-chan struct{}] // closed when the context of Run ends; nil before Run
+	onClosing  func(stage)                     // lets a test see the order of closing; may be nil
 }
 
 // New builds a node. The caller must have locked and prepared the node's home directory
@@ -404,7 +404,7 @@ func (n *instance) AnalysisTried() <-chan struct{} {
 }
 
 func (n *instance) Run(ctx context.Context) error {
-	n.stopWanted = ctx.Done()
+	n.stopWanted.Store(new(ctx.Done()))
 	err := n.group.Run(ctx)
 	_, restarting := n.restarts.Progress()
 	if _, goesOn := errors.AsType[*selfrepair.TakenError](err); !goesOn && !restarting {
@@ -414,7 +414,10 @@ func (n *instance) Run(ctx context.Context) error {
 }
 
 // isStopWanted reports whether the node stops at an operator's request, rather than because of an error.
-func (n *instance) isStopWanted() bool { return wakeup.IsClosed(n.stopWanted) }
+func (n *instance) isStopWanted() bool {
+	wanted := n.stopWanted.Load()
+	return wanted != nil && wakeup.IsClosed(*wanted)
+}
 
 func (n *instance) Close() {
 	for _, stage := range closingOrder {
