@@ -152,7 +152,13 @@ func (w *truth) askOutages(m *machine) string {
 	if w.hasLost || len(w.selectMachines((*machine).isPresent)) < len(w.machines) {
 		least = 0
 	}
-	if len(answer.alerts) < least || len(answer.alerts) > most {
+	unsure := 0 // such an alert comes first if a node is slow to return
+	for _, a := range answer.alerts {
+		if strings.Contains(a.Description, "may have been down") {
+			unsure++
+		}
+	}
+	if len(answer.alerts) < least || max(unsure, len(answer.alerts)-unsure) > most {
 		return fmt.Sprintf("%d to %d outages have raised the alerts %v", least, most, answer.alerts)
 	}
 	if w.outages == 0 || !w.reachesMaster(m) {

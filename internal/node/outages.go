@@ -48,6 +48,7 @@ func (s *roleRunner) masterOutages(ctx context.Context, r *role) (rolePart, erro
 		Uptime:      s.uptime,
 		Tables:      r.tables,
 		Cluster:     m.cluster,
+		Clock:       s.clock,
 		Predecessor: func() string { return m.coverage.Predecessor() }, // a later part sets m.coverage
 		Submit:      s.submit,
 		Log:         s.taskLog("Health"),

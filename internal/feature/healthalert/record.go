@@ -86,7 +86,7 @@ func (r *record) heading() string {
 func (r *record) began(p health.Problem) event.Health {
 	e := r.event(event.HealthBegan, r.heading())
 	if isLoss(r.Name) && r.Severity == health.Note {
-		e.Summary += " (stopped on purpose, or still starting)"
+		e.Summary += " (stopped on purpose, or not connected yet)"
 	}
 	e.Detail = p.Detail()
 	e.Remedy = p.Advice()

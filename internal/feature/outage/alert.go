@@ -52,7 +52,7 @@ func (r record) alert() event.Health {
 		e.Detail = "There is no record of " + health.ListNodes(o.Unknown) + " for that time, and no other node analysed events."
 	}
 	switch {
-	case o.IsLong() && len(o.Unknown) == 0:
+	case r.isCritical():
 		e.Severity = health.Critical.String()
 	case !o.IsLong() && o.Planned:
 		e.Severity = health.Note.String()

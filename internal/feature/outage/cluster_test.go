@@ -17,6 +17,7 @@ import (
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/confine"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/ledgertest"
@@ -56,6 +57,7 @@ type node struct {
 	home            confine.Dir
 	newestAlert     time.Time
 	predecessor     string
+	trusted         *trustedtime.Clock
 
 	offset    atomic.Int64 // of the wall clock
 	suspended atomic.Int64
@@ -132,6 +134,7 @@ func (n *node) lead() {
 		Uptime:      n.uptime,
 		Tables:      ledgertest.Master(n.home, lease),
 		Cluster:     &fanout.Cluster{Self: n.name, Expected: func() []string { return n.names }},
+		Clock:       n.trusted,
 		Predecessor: func() string { return n.predecessor },
 		Submit:      n.submit,
 		Log:         check.NewLog().Logger(),

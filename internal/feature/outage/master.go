@@ -14,6 +14,7 @@ import (
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -29,6 +30,8 @@ const (
 	correctionTime = 2 * time.Minute
 
 	remarkTime = 7 * 24 * time.Hour // how long "status" mentions an open outage
+
+	clockWasAhead = "The master's clock was ahead."
 )
 
 // MasterConfig configures a Master.
@@ -36,6 +39,7 @@ type MasterConfig struct {
 	Uptime  *Uptime // the master's own
 	Tables  *ledger.Tables
 	Cluster *fanout.Cluster
+	Clock   *trustedtime.Clock // may be nil
 	// Predecessor returns a fixed master that this node has just replaced, or "". Cluster doesn't expect it.
 	Predecessor func() string
 	Submit      func(ctx context.Context, message []byte) error // passes an event to the analysis
@@ -181,6 +185,7 @@ func (m *Master) adopt() (unheard map[string]bool) {
 		if name := m.cfg.Predecessor(); name != "" {
 			r.Unheard = distinct.Append(r.Unheard, name)
 		}
+		m.replace(clockWasAhead, func(old record) records { return m.endedBy(s.From, old) })
 		m.records = m.records.with(r, m.cfg.Uptime.report())
 		m.adopted = append(m.adopted, s)
 		m.adoptedAt = time.Now()
@@ -209,33 +214,49 @@ func (m *Master) ask(ctx context.Context, s *session.Session) error {
 // apply cuts a node's uptime out of the outages that wait for it.
 func (m *Master) apply(node string, from report) {
 	now := m.cfg.Uptime.report().Now
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.replace(node+" has analysed events meanwhile.", func(r record) records { return r.afterReport(node, from, now) })
 }
 
 // correctFuture shortens the records that have ended in the future for correctionTime.
 func (m *Master) correctFuture() {
-	own := m.cfg.Uptime.report()
 	m.mu.Lock()
-	if !slices.ContainsFunc(m.records, func(r record) bool { return r.endsInFuture(own.Now) }) {
+	defer m.mu.Unlock()
+	if !slices.ContainsFunc(m.records, m.isPostdated) {
 		m.plausibleAt = time.Now()
 	}
-	isDue := time.Since(m.plausibleAt) >= correctionTime
-	m.mu.Unlock()
-	if !isDue {
+	if time.Since(m.plausibleAt) < correctionTime {
 		return
 	}
-	m.replace("The master's clock was ahead.", func(r record) records {
-		if !r.endsInFuture(own.Now) {
+	m.replace(clockWasAhead, func(r record) records {
+		if !m.isPostdated(r) {
 			return records{r}
 		}
-		return records{r}.asOf(own)
+		return records{r}.asOf(m.cfg.Uptime.report())
 	})
 }
 
+// isPostdated reports whether r ends in the future, even if the clock is behind as far as it may be.
+func (m *Master) isPostdated(r record) bool {
+	now := m.cfg.Uptime.report().Now
+	lag := time.Until(m.cfg.Clock.Latest())
+	return r.endsInFuture(now) && r.endsInFuture(now.Add(lag))
+}
+
+// endedBy shortens a postdated record to the start of a later downtime, which it would otherwise hide.
+func (m *Master) endedBy(start time.Time, r record) records {
+	if !m.isPostdated(r) || !r.From.Before(start) {
+		return records{r}
+	}
+	own := m.cfg.Uptime.report()
+	own.Now = earlier(own.Now, start)
+	return records{r}.asOf(own)
+}
+
 // replace puts the parts that are left of each record in its place. cause says why an alert was wrong.
+// The caller holds m.mu.
 func (m *Master) replace(cause string, partsOf func(record) records) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	next := make(records, 0, len(m.records))
 	for _, r := range m.records {
 		parts := partsOf(r)

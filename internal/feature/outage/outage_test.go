@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/testkit/check"
 )
 
@@ -164,6 +165,30 @@ func TestLoneNode_WrongClock(t *testing.T) {
 		time.Sleep(correctionTime + time.Minute)
 		a.expect("1m0s-1h1m0s", "correction")
 	})
+	alone(t, "a false outage hides no crash", func(a *node) {
+		a.stop()
+		a.setClock(year)
+		a.start().lead()
+		time.Sleep(5 * time.Second)
+		a.setClock(0)
+		time.Sleep(5 * time.Second)
+		a.kill()
+		a.returnAfter(10 * time.Minute)
+		time.Sleep(correctionTime)
+		a.expect("1m0s-11m0s", "warning")
+	})
+	alone(t, "a clock that is set back into an outage doesn't shorten it", func(a *node) {
+		a.stop()
+		a.returnAfter(4 * day)
+		a.expect("1m0s-96h1m0s", "critical")
+		a.setClock(-2 * day)
+		a.trusted = trustedtime.Jumped(-2 * day)
+		a.lead()
+		time.Sleep(10 * time.Minute)
+		a.setClock(0)
+		time.Sleep(time.Minute)
+		a.expect("1m0s-96h1m0s", "")
+	})
 	alone(t, "a boot with the time of the shutdown", func(a *node) {
 		a.stop()
 		a.boot = "second"
@@ -237,7 +262,7 @@ func TestCluster_CountsEveryNodesUptime(t *testing.T) {
 		a.expect("1m0s-96h1m0s?b", "warning")
 		b.setClock(0)
 		time.Sleep(time.Minute)
-		a.expect("1m0s-96h1m0s", "")
+		a.expect("1m0s-96h1m0s", "critical")
 	})
 	together(t, "the master's clock is ahead until it is corrected", func(a, b, c *node) {
 		a.stop()
@@ -280,7 +305,7 @@ func TestCluster_CountsEveryNodesUptime(t *testing.T) {
 		c.start().follow()
 		b.start().follow()
 		time.Sleep(time.Minute)
-		a.expect("11m0s-24h11m0s", "correction")
+		a.expect("11m0s-24h11m0s", "correction critical")
 	})
 	together(t, "a worker returns first", func(a, b, c *node) {
 		killAll(a, b, c)
@@ -318,7 +343,11 @@ func TestCluster_Failovers(t *testing.T) {
 		a.follow()
 		b.follow()
 		time.Sleep(time.Minute)
-		c.expect("1m0s-24h1m0s", "")
+		c.expect("1m0s-24h1m0s", "critical") // now c has confirmed it
+		c.kill()
+		b.lead()
+		time.Sleep(time.Minute)
+		b.expect("1m0s-24h1m0s", "")
 	})
 	together(t, "don't make an outage of one node's absence", func(a, b, c *node) {
 		killAll(b, c)

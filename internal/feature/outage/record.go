@@ -27,6 +27,12 @@ type record struct {
 
 func (r record) length() time.Duration { return r.Until.Sub(r.From) }
 
+// isCritical reports whether r is long, and every node has confirmed it.
+func (r record) isCritical() bool {
+	o := r.outage()
+	return o.IsLong() && len(o.Unknown) == 0
+}
+
 func (r record) outage() alertsearch.Outage {
 	unknown := slices.Concat(r.Unheard, r.Unknown)
 	slices.Sort(unknown)
@@ -75,6 +81,9 @@ func (r record) afterReport(node string, from report, now time.Time) []record {
 	for i, p := range parts {
 		if from.Since.Sub(p.From) > tolerance {
 			parts[i].Unknown = distinct.Append(slices.Clone(p.Unknown), node)
+		}
+		if parts[i].isCritical() && !p.IsAccepted { // an earlier alert was only a warning
+			parts[i].IsAnnounced = false
 		}
 	}
 	return parts
