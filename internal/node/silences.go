@@ -33,7 +33,8 @@ type silenceSweeper struct {
 
 func (s *roleRunner) masterSilences(_ context.Context, r *role) (rolePart, error) {
 	sweeper := silenceSweeper{master: r.master, files: s.functions.editor(r), clock: s.clock, log: s.taskLog("Ruleset")}
-	return rolePart{lateTasks: []task{{"expiry of silences", sweeper.run}}}, nil
+	redate := func(ctx context.Context) error { return s.redateAcceptances(ctx, r.master) }
+	return rolePart{lateTasks: []task{{"expiry of silences", sweeper.run}, {"expiry of acceptances", redate}}}, nil
 }
 
 func (s silenceSweeper) run(ctx context.Context) error {
@@ -90,19 +91,19 @@ func (s silenceSweeper) sweep(ctx context.Context) (next time.Time, failure erro
 	return next, failure
 }
 
-// redate corrects the expiry of the silences that were made while the clock was ahead.
+// redate corrects the silences that were made with a wrong clock.
 func (s silenceSweeper) redate(ctx context.Context) (failure error) {
-	postdated := s.files.Postdated()
-	if len(postdated) == 0 {
+	misdated := s.files.Misdated()
+	if len(misdated) == 0 {
 		return nil
 	}
-	done := s.master.history.Expiring(ctx, "a silence was made while the clock was ahead")
+	done := s.master.history.Expiring(ctx, "a silence was made while the clock was wrong")
 	var changed []string
-	for _, silence := range postdated {
+	for _, silence := range misdated {
 		switch err := s.files.Redate(ctx, &silence); {
 		case err == nil:
 			changed = append(changed, silence.Path)
-			s.log.Info("Moved the expiry of a silence that was made while the clock was ahead.",
+			s.log.Info("Moved the expiry of a silence that was made while the clock was wrong.",
 				slog.String("file", silence.Path), slog.Time("expires", silence.Expires))
 		case !errcode.Has(err, errcode.FileChanged):
 			failure = errors.Join(failure, fmt.Errorf("move the expiry of %s: %w", silence.Path, err))

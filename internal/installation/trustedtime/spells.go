@@ -42,8 +42,9 @@ func (c *Clock) changes() []change {
 
 // Spell is a period in which the wall clock was wrong.
 type Spell struct {
-	From, To time.Time     // as the clock showed them; From is zero if the spell has no known start
-	Off      time.Duration // positive if the clock was ahead
+	From time.Time     `json:"from,omitzero"` // as the clock showed it; zero if the spell has no known start
+	To   time.Time     `json:"to"`            // likewise
+	Off  time.Duration `json:"off"`           // positive if the clock was ahead
 }
 
 // Spells returns the periods in which the wall clock was wrong, the latest first. lead is how far the
@@ -71,6 +72,27 @@ func (j change) offBefore(after time.Duration) time.Duration {
 		return max(before, 0)
 	}
 	return after
+}
+
+// Correction returns how far to move the dates of something that a wrong clock has made, and that is
+// meant to last from created to expires. It returns 0 if the dates are right, or nothing shows their error.
+func (c *Clock) Correction(created, expires time.Time) time.Duration {
+	if created.Sub(c.Latest()) > time.Hour {
+		return -time.Until(created).Truncate(time.Second)
+	}
+	for _, s := range c.Spells(0) {
+		isMadeIn := !created.Before(s.From.Add(-time.Second)) && !created.After(s.To)
+		isSkipped := expires.After(s.To) && expires.Before(s.To.Add(-s.Off)) // the clock's correction has ended it
+		if isMadeIn && isSkipped && c.wasSetBack(s) {
+			return -s.Off.Truncate(time.Second)
+		}
+	}
+	return 0
+}
+
+// wasSetBack reports whether a spell has begun with a step back. Otherwise the machine may have been paused.
+func (c *Clock) wasSetBack(s Spell) bool {
+	return slices.ContainsFunc(c.changes(), func(j change) bool { return j.To.Equal(s.From) && j.Size < s.Off/2 })
 }
 
 // Cutoff returns a time before which all of this node's timestamps are surely older than age. Jumps on

@@ -117,3 +117,29 @@ func TestAge(t *testing.T) {
 		}
 	})
 }
+
+func TestCorrection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		paused := &Clock{read: time.Now()}
+		paused.pass(0, 2*day)
+		for name, c := range map[string]struct {
+			clock             *Clock
+			made, lasts, want time.Duration
+		}{
+			"ahead":                    {wrongFor(year, false, false), year, day, -year},
+			"behind":                   {wrongFor(-2*day, false, false), -2*day - time.Minute, day, 2 * day},
+			"behind at a start":        {wrongFor(-2*day, true, false), -2*day - time.Minute, day, 2 * day},
+			"behind, and not ended":    {wrongFor(-2*day, false, false), -2*day - time.Minute, 7 * day, 0},
+			"before a clock is behind": {wrongFor(-2*day, false, false), -3 * day, 2 * day, 0},
+			"before a pause":           {paused, -2*day - time.Minute, day, 0},
+			"before an outage":         {Jumped(2 * day), -2*day - time.Minute, day, 0},
+		} {
+			created := time.Now().Add(c.made)
+			got := c.clock.Correction(created, created.Add(c.lasts))
+			again := c.clock.Correction(created.Add(got), created.Add(got+c.lasts))
+			if got != c.want || again != 0 {
+				t.Errorf("%s: got %v and then %v, want %v", name, got, again, c.want)
+			}
+		}
+	})
+}

@@ -124,6 +124,12 @@ func (c *Clock) Unproven() time.Duration {
 	return unproven
 }
 
+// Lead returns how far the wall clock is ahead of the other nodes' clocks; see SetLead.
+func (c *Clock) Lead() time.Duration {
+	_, _, lead := c.uncertainty()
+	return lead
+}
+
 // SetLead says how far the wall clock is ahead of the other nodes' clocks, or 0 if they agree.
 // The Clock allows for either side being right.
 func (c *Clock) SetLead(lead time.Duration) {

@@ -105,7 +105,7 @@ func (a *API) Expired() (expired []Silence, next time.Time, _ error) {
 	for _, f := range files {
 		switch s := a.readSilence(f); {
 		case s.ReadOnly != "": // the mount would restore the file
-		case s.HasExpiredAt(a.cfg.Clock.Earliest()):
+		case s.HasExpiredAt(a.cfg.Clock.Earliest()) && a.correctionOf(&s) == 0:
 			expired = append(expired, s)
 		case s.ExpiresBefore(next):
 			next = s.Expires
@@ -121,26 +121,31 @@ func (a *API) DeleteExpired(s *Silence) error {
 	return a.cfg.Ruleset.DeleteText(new(dapi.Call), s.Path, a.unchanged(f, s.Version))
 }
 
-// Postdated returns the expiring silences that were made while the clock was ahead.
-func (a *API) Postdated() (postdated []Silence) {
+// Misdated returns the silences that a wrong clock has made last too long, or end early.
+func (a *API) Misdated() (misdated []Silence) {
 	files, _ := a.silenceFiles() // Expired returns the error
 	for _, f := range files {
-		s := a.readSilence(f)
-		isFuture := s.Created.Sub(a.cfg.Clock.Latest()) > time.Hour && !s.OrEarlier
-		if isFuture && !s.Expires.IsZero() && s.ReadOnly == "" {
-			postdated = append(postdated, s)
+		if s := a.readSilence(f); a.correctionOf(&s) != 0 {
+			misdated = append(misdated, s)
 		}
 	}
-	return postdated
+	return misdated
 }
 
-// Redate moves the start of a silence from Postdated to the present, and keeps its duration.
-// It fails like DeleteExpired.
+func (a *API) correctionOf(s *Silence) time.Duration {
+	if s.OrEarlier || s.Expires.IsZero() || s.ReadOnly != "" {
+		return 0
+	}
+	return a.cfg.Clock.Correction(s.Created, s.Expires)
+}
+
+// Redate lets a silence that Misdated has returned last as long as its author meant. It fails like
+// DeleteExpired.
 func (a *API) Redate(ctx context.Context, s *Silence) error {
 	f := ruleFile(path.Base(s.Path))
-	now := time.Now().Truncate(time.Second)
-	s.Expires = now.Add(s.Expires.Sub(s.Created))
-	s.Created = now
+	correction := a.correctionOf(s)
+	s.Created = s.Created.Add(correction)
+	s.Expires = s.Expires.Add(correction)
 	own := &dapi.Call{Permissions: rbac.All()}
 	return a.cfg.Ruleset.PutText(ctx, own, s.Path, s.WriteInto(f.name, s.text), a.unchanged(f, s.Version))
 }
