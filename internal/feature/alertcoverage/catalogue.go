@@ -61,7 +61,8 @@ type report struct {
 	Files    []file   `json:"files"`              // the oldest first
 	IsKnown  bool     `json:"is_known,omitempty"` // Files leaves out the older files
 
-	Spool spoolState `json:"spool,omitzero"`
+	Spool  spoolState `json:"spool,omitzero"`
+	Spells []spell    `json:"spells,omitempty"`
 
 	// IsFinal says that the node will write no further alert.
 	IsFinal bool `json:"final,omitempty"`
@@ -189,6 +190,7 @@ func (c *Catalogue) answer(ctx context.Context, q question) (r report, err error
 		return r, err
 	}
 	c.measureRestore(r.Files)
+	r.Spells = c.spells(r.Files)
 	if older, newest := split(r.Files); c.older.of(older) == q.Known {
 		r.Files = newest
 		r.IsKnown = true

@@ -36,6 +36,17 @@ func (s span) with(l loss) span {
 	return span{min(s.From, l.From), max(s.Until, l.Until)}
 }
 
+// addUploaded adds a loss that the bucket at url has whole. The span of an earlier bucket stays a loss for good.
+func (r *record) addUploaded(l loss, url string) {
+	if r.UploadedTo != url && r.Uploaded != (span{}) {
+		r.Losses = slices.DeleteFunc(r.Losses, func(l loss) bool { return l.IsUploaded })
+		r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left})
+		r.Uploaded = span{}
+	}
+	r.Uploaded = r.Uploaded.with(l)
+	r.UploadedTo = url
+}
+
 // changeOthers lets change modify a copy of the record of otherNodes. The caller holds m.mu.
 func (m *Master) changeOthers(change func(*record)) {
 	others := cmp.Or(m.records[otherNodes], &record{facts: facts{HasLeft: true}}).clone()
@@ -69,13 +80,13 @@ func (m *Master) uploadedLosses() (found []uploadedLoss) {
 }
 
 // dropUploaded replaces the older of the fully uploaded losses with one span. That span counts as a loss
-// while the cluster has no bucket. The caller holds m.mu.
+// while the cluster lacks that bucket. The caller holds m.mu.
 func (m *Master) dropUploaded() {
 	found := m.uploadedLosses()
 	for _, old := range found[:max(len(found)-keptUploaded, 0)] {
 		if time.Since(old.since) >= overviewTime {
 			m.records[old.node] = m.records[old.node].without(func(l loss) bool { return l == old.loss })
-			m.changeOthers(func(r *record) { r.Uploaded = r.Uploaded.with(old.loss) })
+			m.changeOthers(func(r *record) { r.addUploaded(old.loss, m.cfg.Bucket.URL()) })
 		}
 	}
 
@@ -84,7 +95,7 @@ func (m *Master) dropUploaded() {
 		return
 	}
 	isUploaded := func(l loss) bool { return l.IsUploaded }
-	if m.cfg.Bucket.Reader() != nil {
+	if m.cfg.Bucket.URL() == others.UploadedTo {
 		m.records[otherNodes] = others.without(isUploaded)
 		return
 	}
@@ -115,7 +126,7 @@ func (m *Master) limitFormer(expected map[string]bool) {
 	for node, r := range all {
 		switch {
 		case expected[node]:
-		case len(r.Losses) == 0 && r.Uploaded == span{}:
+		case len(r.Losses)+len(r.Spells) == 0 && r.Uploaded == span{}:
 			delete(all, node)
 		case node != otherNodes:
 			former = append(former, node)
@@ -143,7 +154,7 @@ func (m *Master) joinWithOthers(node string) {
 		r.Losses = append(r.Losses, rest.Losses...)
 		for _, l := range whole.Losses {
 			if m.savedOf(node, l) > 0 {
-				r.Uploaded = r.Uploaded.with(l)
+				r.addUploaded(l, m.cfg.Bucket.URL())
 			}
 		}
 	})

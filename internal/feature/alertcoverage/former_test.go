@@ -106,6 +106,12 @@ func TestMaster_FormerWorkersAreBounded(t *testing.T) {
 				if p := w.current()[otherNodes].Losses; len(p) != 0 {
 					t.Errorf("with the bucket: %+v", p)
 				}
+				set.Store.URL = "file://" + w.TempDir()
+				check.Must(w, w.cfg.Bucket.Use(set))
+				w.followRoster()
+				if p := w.current()[otherNodes].Losses; len(p) != 1 {
+					t.Errorf("with another bucket: %+v", p)
+				}
 			})
 		})
 	}

@@ -159,6 +159,7 @@ func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 	return alertsearch.Coverage{
 		Losses:         all.periods(),
 		Outages:        outages,
+		Spells:         all.spells(),
 		Caveat:         m.caveat(ctx).And(caveat),
 		ArchivesCaveat: all.archivesCaveat(),
 	}
@@ -265,6 +266,7 @@ func (m *Master) followRoster() {
 
 	for node, r := range m.records {
 		if !expected[node] && !r.HasLeft {
+			m.keepSpells(node, r.Spells)
 			r = r.left(time.Now().UnixMilli())
 		}
 		keepDays := r.KeepDays

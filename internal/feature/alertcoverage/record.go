@@ -16,9 +16,10 @@ const maxPeriods = 16
 // instead of changing it.
 type record struct {
 	facts
-	Seen   int64  `json:"seen,omitempty"` // the time of the last report; 0 if the node has never sent one
-	Files  []file `json:"files,omitempty"`
-	Losses []loss `json:"losses,omitempty"` // sorted by From
+	Seen   int64   `json:"seen,omitempty"` // the time of the last report; 0 if the node has never sent one
+	Files  []file  `json:"files,omitempty"`
+	Losses []loss  `json:"losses,omitempty"` // sorted by From
+	Spells []spell `json:"spells,omitempty"` // the latest first
 }
 
 // facts holds the single values of a record whose change must be stored.
@@ -30,7 +31,8 @@ type facts struct {
 	IsFinal  bool  `json:"final,omitempty"` // as in the last report
 
 	// Uploaded spans the losses that were dropped because the bucket has them. Only otherNodes has it.
-	Uploaded span `json:"uploaded,omitzero"`
+	Uploaded   span   `json:"uploaded,omitzero"`
+	UploadedTo string `json:"uploaded_to,omitempty"` // the URL of that bucket
 
 	Spool spoolState `json:"spool,omitzero"`
 }
@@ -48,7 +50,7 @@ type loss struct {
 	Started int64 `json:"started,omitempty"`
 	// IsGuess is set if the node had no alerts at its last report, and has left without another.
 	IsGuess bool `json:"is_guess,omitempty"`
-	// IsUploaded marks the loss that stands for facts.Uploaded while the cluster has no bucket.
+	// IsUploaded marks the loss that stands for facts.Uploaded while the cluster lacks that bucket.
 	IsUploaded bool `json:"is_uploaded,omitempty"`
 }
 
@@ -80,7 +82,8 @@ func (r *record) clone() *record {
 
 // equals ignores Seen, so that an idle cluster stores nothing.
 func (r *record) equals(other *record) bool {
-	return other != nil && r.facts == other.facts && slices.Equal(r.Files, other.Files) && slices.Equal(r.Losses, other.Losses)
+	return other != nil && r.facts == other.facts &&
+		slices.Equal(r.Files, other.Files) && slices.Equal(r.Losses, other.Losses) && slices.Equal(r.Spells, other.Spells)
 }
 
 // findings holds a node's report, and the present state of the files that the master knew.
@@ -137,6 +140,7 @@ func (r *record) updated(n *findings) *record {
 
 	next.facts = facts{Started: n.Started, KeepDays: n.KeepDays, Spool: n.Spool, IsFinal: n.IsFinal}
 	next.Seen = n.Now
+	next.Spells = n.Spells[:min(len(n.Spells), maxSpells)]
 	next.Files = slices.Clone(n.Files)
 	for i, f := range next.Files {
 		if !f.isEndKnown() {

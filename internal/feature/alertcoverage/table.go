@@ -78,7 +78,7 @@ func (all records) commit(ctx context.Context, store *ledger.Store, saved record
 	for node, r := range all {
 		if !r.equals(saved[node]) {
 			older, newest := split(r.Files)
-			put(recentPrefix+node, record{facts: r.facts, Seen: r.Seen, Files: newest})
+			put(recentPrefix+node, record{facts: r.facts, Seen: r.Seen, Files: newest, Spells: r.Spells})
 			put(pastPrefix+node, record{Files: older, Losses: r.Losses})
 		}
 	}

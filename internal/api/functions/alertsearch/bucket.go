@@ -117,6 +117,14 @@ func (b *Bucket) Reader() *alertbucket.Bucket {
 	return nil
 }
 
+// URL returns the setting bucket.url, or "" if there is no bucket.
+func (b *Bucket) URL() string {
+	if open := b.open(); open != nil {
+		return open.settings.Store.URL
+	}
+	return ""
+}
+
 // Watch keeps the outlines current until ctx ends, and saves them in home. It raises a problem if the bucket
 // is unreadable. It does nothing unless mayLead reports that the node is the master or can become it.
 func (b *Bucket) Watch(ctx context.Context, home confine.Dir, mayLead func() bool, health *status.Board, log *slog.Logger) {

@@ -58,7 +58,7 @@ func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbu
 	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
 	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
 		f.problems.report("Its uploads end at %s without a clean stop, so its %s %s may be missing.%s",
-			minute(time.UnixMilli(reach.Settled)), f.Kind(), tail.loss().Period(), howToAccept)
+			minute(time.UnixMilli(reach.Settled)), f.Kind(), tail.loss().Period(), howToAccept(f.Node))
 	}
 	return err
 }

@@ -197,7 +197,7 @@ func TestBucket_AnOutageIsNoLoss(t *testing.T) {
 
 	w.saved.Unsaved = w.losses
 	r := w.want("", "forgotten: The bucket may have more", "It has left")
-	if strings.Contains(r.Gaps[1].Reason, howToAccept) {
+	if strings.Contains(r.Gaps[1].Reason, "gaps accept") {
 		t.Errorf("during an outage: %s", r.Gaps[1].Reason)
 	}
 }

@@ -64,6 +64,8 @@ type bucketRequest struct {
 	Unsaved []Loss `json:"unsaved,omitempty"`
 	// ChecksLosses asks for coverage.Unsaved, because the master hasn't checked request.Lost.
 	ChecksLosses bool `json:"checks_losses,omitempty"`
+	// HasPostdated says that a node that hasn't answered has dated alerts in the future.
+	HasPostdated bool `json:"has_postdated,omitempty"`
 }
 
 func (q *bucketRequest) isValid() bool {
@@ -180,6 +182,7 @@ func (r *round) newBucketRequest() *bucketRequest {
 		Known:        r.losses,
 		Unsaved:      r.losses,
 		ChecksLosses: r.Archives || r.bucket.Saved == nil,
+		HasPostdated: slices.ContainsFunc(r.unansweredSpells(), func(s Spell) bool { return s.To.After(presentOf(0)) }),
 	}
 	if !q.ChecksLosses {
 		q.Unsaved = r.bucket.Saved.Unsaved

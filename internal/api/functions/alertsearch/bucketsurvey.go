@@ -171,6 +171,11 @@ func (b *openBucket) newestByDisk(days []int, endings []alertbucket.Ending) map[
 	for _, e := range endings[max(len(endings)-2, 0):] {
 		newest[e.Disk] = cmp.Or(e.Stopped, b.latestOf(e, days))
 	}
+	last := endings[len(endings)-1]
+	isPostdated := midnightOf(days[len(days)-1]).Add(-day).UnixMilli() > newest[last.Disk]
+	if isPostdated { // its clock was ahead before the stop
+		newest[last.Disk] = endOfDays(days)
+	}
 	return newest
 }
 

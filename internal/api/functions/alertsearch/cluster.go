@@ -126,6 +126,7 @@ type round struct {
 
 	losses   []Loss   // losses of all periods
 	outages  []Outage // outages of all periods
+	spells   []Spell  // likewise
 	caveats  []string // why the losses of the request's period may be incomplete
 	isFilled bool     // the indexer has answered
 	unfilled []Loss   // with isFilled: request.Lost, without the parts that the bucket and the indexer supply
@@ -169,6 +170,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 	r.bucket = known.Bucket
 	r.losses = known.Losses
 	r.outages = known.Outages
+	r.spells = known.Spells
 	r.HasBucket = r.bucket != nil
 	r.IsShared = len(nodes) > 1 || r.Handover || r.HasBucket
 	since, until := r.bounds()

@@ -56,10 +56,14 @@ func (s *Store) newJob(user string, r *request, f *filter) *job {
 		return err
 	}
 	if r.Bucket != nil {
+		if r.Bucket.HasPostdated && r.isOpenEnded() {
+			f.until = presentOf(0)
+		}
 		j.bucket = s.newBucketScan(r, f, visit)
 		j.scan = j.bucket.scan
 	} else {
-		j.misdated = s.misdatings(r, f)
+		lead := leadOver(r.Sent)
+		j.misdated, f.until = r.misdatings(s.cfg.Clock.Spells(lead), presentOf(lead))
 		j.scan = s.newScan(f, visit)
 		j.held = s.heldOf(j.scan.listing, r.Archives, &j.scan.problems)
 	}

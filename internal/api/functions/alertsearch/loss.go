@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/terminal"
 )
 
 // Cause says why alerts are gone.
@@ -33,6 +34,7 @@ type Loss struct {
 type Coverage struct {
 	Losses  []Loss   `json:"losses,omitempty"`
 	Outages []Outage `json:"outages,omitempty"` // the oldest first
+	Spells  []Spell  `json:"spells,omitempty"`
 	Caveat  Caveat   `json:"caveat,omitzero"`
 
 	ArchivesCaveat Caveat `json:"archives_caveat,omitzero"` // applies only to searches of the archives
@@ -110,10 +112,12 @@ func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 	})
 }
 
-const howToAccept = " An operator can accept this with 'testudo alerts gaps accept NODE'."
+func howToAccept(node string) string {
+	return " An operator can accept this with 'testudo alerts gaps accept " + terminal.EscapeArg(node) + "'."
+}
 
 // describeLosses returns a gap with the advice for each open loss, and a note for each accepted one.
-func describeLosses(losses []Loss, advice string) (gaps []Gap, notes []string) {
+func describeLosses(losses []Loss, advice func(node string) string) (gaps []Gap, notes []string) {
 	for _, l := range losses {
 		switch {
 		case l.Accepted && l.Cause == Unanalysed:
@@ -121,7 +125,7 @@ func describeLosses(losses []Loss, advice string) (gaps []Gap, notes []string) {
 		case l.Accepted:
 			notes = append(notes, "The alerts of "+l.Node+" "+l.Period()+" are gone. An operator has accepted this gap.")
 		default:
-			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + advice})
+			gaps = append(gaps, Gap{Node: l.Node, Partial: true, Reason: l.reason() + advice(l.Node)})
 		}
 	}
 	return gaps, notes
@@ -138,12 +142,12 @@ func (r *round) merge() (*Result, wanted) {
 	advice := howToAccept
 	if r.fromBucket != nil && r.fromBucket.err != nil { // describe has added a gap for each node with a loss
 		losses = r.unsavedAtLastCheck(losses)
-		advice = ""
+		advice = func(string) string { return "" }
 	}
 	gaps, notes := describeLosses(losses, advice)
 	since, until := r.bounds()
 	outageGaps, outageNotes := describeOutages(r.outages, since, until)
-	found.Gaps = slices.Concat(found.Gaps, gaps, outageGaps)
+	found.Gaps = slices.Concat(found.Gaps, gaps, outageGaps, r.misdatedGaps())
 	found.Notes = slices.Concat(found.Notes, notes, outageNotes, r.caveats)
 	found.hasOpenLoss = len(gaps)+len(outageGaps) > 0
 	return found, more

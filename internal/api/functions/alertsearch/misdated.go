@@ -2,6 +2,7 @@ package alertsearch
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -28,6 +29,14 @@ const (
 	maxMisdated = 3 // ranges that one answer names
 )
 
+// Spell is a stretch in which a node has raised alerts with a wrong clock. The master remembers it for
+// the time when that node can't answer.
+type Spell struct {
+	Node string `json:"node"`
+	trustedtime.Spell
+	HasLeft bool `json:"has_left,omitempty"` // a member with this name is another node
+}
+
 // misdating is a range of times that a wrong clock has given to alerts of a period.
 type misdating struct {
 	since, until time.Time
@@ -43,45 +52,89 @@ func leadOver(sent time.Time) time.Duration {
 	return lead
 }
 
-// misdatings returns the ranges outside a request's period that hold alerts of that period. If the clock
-// was ahead, it also sets f.until to the present for a period such as "24h". Otherwise the postdated
-// alerts would stay on top until their date.
-func (s *Store) misdatings(r *request, f *filter) (found []misdating) {
-	end := r.Now
-	if !f.until.IsZero() && f.until.Before(end) {
-		end = f.until
-	}
-	if f.since.IsZero() || r.Now.Sub(end) > misdatedMemory {
-		return nil
-	}
-	lead := leadOver(r.Sent)
-	least := min(end.Sub(f.since)/errorShare, largeError)
-	spells := slices.DeleteFunc(s.cfg.Clock.Spells(lead), func(s trustedtime.Spell) bool { return s.Off.Abs() < least })
+// presentOf returns a time just after the present, by the later of two clocks. lead is from leadOver.
+func presentOf(lead time.Duration) time.Time {
+	return time.Now().Round(0).Add(max(-lead, 0) + time.Minute)
+}
 
-	present := later(time.Now(), time.Now().Add(-lead)).Round(0).Add(time.Minute)
+// isOpenEnded reports whether the period is like "24h", and has no end.
+func (r *request) isOpenEnded() bool { return r.Until == "" && alertquery.IsRelative(r.Since) }
+
+// misdatings returns the ranges outside the request's period that hold alerts of that period, and the
+// period's end. If the clock was ahead, an open-ended period ends in the present. Otherwise the alerts
+// of that time would stay on top until their date.
+func (r *request) misdatings(spells []trustedtime.Spell, present time.Time) (found []misdating, until time.Time) {
+	since, until := r.bounds()
+	end := r.Now
+	if !until.IsZero() && until.Before(end) {
+		end = until
+	}
+	if since.IsZero() || r.Now.Sub(end) > misdatedMemory {
+		return nil, until
+	}
+	least := min(end.Sub(since)/errorShare, largeError)
+	spells = slices.DeleteFunc(spells, func(s trustedtime.Spell) bool { return s.Off.Abs() < least })
+
 	isPostdated := func(s trustedtime.Spell) bool { return s.To.After(present) }
-	if f.until.IsZero() && alertquery.IsRelative(r.Since) && slices.ContainsFunc(spells, isPostdated) {
-		f.until = present
+	if r.isOpenEnded() && slices.ContainsFunc(spells, isPostdated) {
+		until = present
 	}
 
 	for _, spell := range spells {
-		m := misdating{since: later(f.since.Add(spell.Off), spell.From), until: spell.To, off: spell.Off}
+		m := misdating{since: later(since.Add(spell.Off), spell.From), until: spell.To, off: spell.Off}
 		if r.Until != "" {
-			m.until = earlier(m.until, f.until.Add(spell.Off))
+			m.until = earlier(m.until, until.Add(spell.Off))
 		}
 		switch {
 		case spell.Off < 0:
-			m.until = earlier(m.until, f.since)
-		case f.until.IsZero():
+			m.until = earlier(m.until, since)
+		case until.IsZero():
 			continue
 		default:
-			m.since = later(m.since, f.until)
+			m.since = later(m.since, until)
 		}
 		if m.since.Before(m.until) {
 			found = append(found, m)
 		}
 	}
-	return found
+	return found, until
+}
+
+// describe returns the sentences about the results that may be in m, such as "2 further results".
+func (m misdating) describe(results string) string {
+	since := m.since.UTC().Format(time.RFC3339)
+	until := m.until.Add(time.Second).UTC().Format(time.RFC3339)
+	return fmt.Sprintf("Compared with the time of this search, its clock was %s, so %s may belong to this period. "+
+		"To check, search since %s until %s.", trustedtime.Describe(m.off), results, since, until)
+}
+
+// unansweredSpells returns the spells that no answering node has checked, if the bucket or the indexer
+// can have their alerts.
+func (r *round) unansweredSpells() []Spell {
+	if !r.HasBucket && !r.Handover {
+		return nil
+	}
+	query, _ := alertquery.Parse(r.Text)
+	return slices.DeleteFunc(slices.Clone(r.spells), func(s Spell) bool {
+		hasAnswered := slices.ContainsFunc(r.parts, func(p part) bool { return p.node.Name == s.Node && p.err == nil })
+		return hasAnswered && !s.HasLeft || !mayMatchOn(query, s.Node)
+	})
+}
+
+// misdatedGaps names the alerts of absent and former nodes that a wrong clock may have hidden. Unlike
+// checkMisdated, it doesn't count them.
+func (r *round) misdatedGaps() (gaps []Gap) {
+	for _, s := range r.unansweredSpells() {
+		found, _ := r.misdatings([]trustedtime.Spell{s.Spell}, presentOf(0))
+		if len(found) == 0 {
+			continue
+		}
+		if len(gaps) == maxMisdated {
+			return append(gaps, Gap{Node: OtherNodes, Partial: true, Reason: "Their clocks were wrong too."})
+		}
+		gaps = append(gaps, Gap{Node: s.Node, Partial: true, Reason: found[0].describe("further results")})
+	}
+	return gaps
 }
 
 func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
@@ -97,11 +150,7 @@ func (j *job) checkMisdated(ctx context.Context) {
 		}
 		if n := j.countIn(ctx, m); n > 0 {
 			reported++
-			since := m.since.UTC().Format(time.RFC3339)
-			until := m.until.Add(time.Second).UTC().Format(time.RFC3339)
-			j.scan.report("Compared with the time of this search, its clock was %s, so %s may belong to this period. "+
-				"To check, search since %s until %s.",
-				trustedtime.Describe(m.off), terminal.Plural(int(n), "further result"), since, until)
+			j.scan.report("%s", m.describe(terminal.Plural(int(n), "further result")))
 		}
 	}
 }
@@ -131,6 +180,9 @@ func (j *job) countIn(ctx context.Context, m misdating) int64 {
 	})
 	other.wait = j.waitWhilePaused
 	other.run(ctx)
+	for _, problem := range other.all() {
+		j.scan.report("%s", problem)
+	}
 	return count.Load()
 }
 

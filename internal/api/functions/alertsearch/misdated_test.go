@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-var misdatedHint = regexp.MustCompile(`its clock was \d+ days \w+, so 1 further result .*, search since (\S+) until (\S+)\.$`)
+var misdatedHint = regexp.MustCompile(`its clock was \d+ days \w+, so (?:1 further result|further results) .*, search since (\S+) until (\S+)\.$`)
 
 func TestSearch_NamesMisdatedAlerts(t *testing.T) {
 	for _, days := range []int{-365, -2, 2, 365} {
@@ -57,6 +57,29 @@ func TestSearch_NamesTheAlertsOfANodeThatIsBehind(t *testing.T) {
 	check.Must(t, err)
 	if len(found.Problems) != 1 || !misdatedHint.MatchString(found.Problems[0]) {
 		t.Errorf("got %q", found.Problems)
+	}
+}
+
+func TestBucket_NamesTheMisdatedAlertsOfAFormerNode(t *testing.T) {
+	for _, days := range []int{-2, 365} {
+		w := withBucket(t, newWorld(t, "master", "worker"))
+		n, off := w.nodes[1], time.Duration(days)*day
+		stamp := time.Now().Add(off - time.Minute)
+		n.raise(daysAgo(-days), testAlert{name: "misdated", age: time.Minute - off})
+		w.stop(n)
+		w.nodes = w.nodes[:1]
+		w.survey()
+		w.spells = []Spell{{"worker", trustedtime.Spell{From: stamp.Add(-time.Hour), To: stamp.Add(time.Minute), Off: off}, true}}
+
+		r := w.ask(admin, Query{Since: "24h", Rows: 10})
+		if len(r.Rows) > 0 || len(r.Gaps) != 1 || !misdatedHint.MatchString(r.Gaps[0].Reason) {
+			t.Fatalf("off by %d days: got %v and %v", days, names(r), r.Gaps)
+		}
+		hint := misdatedHint.FindStringSubmatch(r.Gaps[0].Reason)
+		if got := names(w.ask(admin, Query{Since: hint[1], Until: hint[2], Rows: 10})); !slices.Equal(got, []string{"misdated"}) {
+			t.Errorf("off by %d days: the hint finds %v", days, got)
+		}
+		wantGaps(t, w.ask(admin, Query{Text: "node:master", Since: "24h", Rows: 10}))
 	}
 }
 

@@ -154,6 +154,7 @@ type world struct {
 	t      testing.TB
 	nodes  []*testNode
 	losses []Loss
+	spells []Spell
 	caveat Caveat
 	saved  *Saved
 	inbox  *inbox.Store // nil without an inbox
@@ -193,7 +194,7 @@ func (w *world) Call(ctx context.Context, r *dapi.Request) dapi.Answer {
 		w.mu.Unlock()
 	}
 	saved := func(context.Context) *Saved { return w.saved }
-	coverage := func(context.Context) Coverage { return Coverage{Losses: w.losses, Caveat: w.caveat} }
+	coverage := func(context.Context) Coverage { return Coverage{Losses: w.losses, Spells: w.spells, Caveat: w.caveat} }
 	functions := Functions{Store: n.Store, Saved: saved, Coverage: coverage, Nodes: func() (list []Node) {
 		for _, n := range w.nodes {
 			list = append(list, n.Node)
