@@ -28,6 +28,7 @@ func (s *roleRunner) masterAuthority(ctx context.Context, r *role) (p rolePart, 
 		Joined:           s.audit.joined,
 		Standing:         s.options.Standing,
 		EphemeralWorkers: s.options.EphemeralWorkers,
+		HasBucket:        func() bool { return s.functions.bucket.Reader() != nil },
 		RemoveMember:     func(ctx context.Context, name string) error { return s.election.controller.Replica().Remove(ctx, name) },
 		Log:              s.log, Health: r.health,
 	})

@@ -64,7 +64,7 @@ func (s *roleRunner) diagnosisConfig(r *role) health.MasterConfig {
 		GoneWith:  m.coverage.GoneWith,
 		Ephemeral: m.obstacles,
 		Clock:     s.clock,
-		Remark:    func() string { return strings.TrimSpace(m.coverage.Remark() + " " + m.authority.ExpiryNotice()) },
+		Remark:    func() string { return strings.TrimSpace(m.coverage.Remark() + " " + m.authority.Remark()) },
 	}
 }
 

@@ -92,6 +92,9 @@ func (c *ctlInviteCmd) request() authority.Request {
 func (c *ctlInviteCmd) Run(e *command.Env) error {
 	request := c.request()
 	r, err := c.run(e, request, func(r authority.Report) string { return r.Token + "\n" })
+	if r.Warning != "" && !c.JSON {
+		fmt.Fprintln(e.Err, "Warning: "+terminal.Printable(r.Warning))
+	}
 	if err == nil && !c.JSON && terminal.New(e.Err).Terminal() {
 		fmt.Fprintf(e.Err, "Invitation %s leads to %s, and is valid until %s.\n"+
 			"Run 'testudo join --token-file -' on the new machine, and paste the token.\n",

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/identity"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -59,8 +60,9 @@ type Steps struct {
 
 	isLeaving    atomic.Bool
 	staying      func() int
-	obstacle     string // the first reason why the worker can't leave
-	lastReported string // the last obstacle that the master has acknowledged
+	obstacle     string           // the first reason why the worker can't leave
+	lastReported string           // the last obstacle that the master has acknowledged
+	reportedOn   *session.Session // the master forgets it at the next session
 }
 
 // Begin makes the coming stop a departure, if the node is an ephemeral worker.
@@ -145,13 +147,15 @@ func (s *Steps) await(ctx context.Context, patience time.Duration, backlog func(
 
 // report sends an obstacle to the master, unless it is empty or the master already has it.
 func (s *Steps) report(ctx context.Context, obstacle string) {
-	if obstacle == "" || obstacle == s.lastReported {
+	current := s.Master.master.Load()
+	if obstacle == "" || obstacle == s.lastReported && current == s.reportedOn {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, noticeTime)
 	defer cancel()
 	if _, err := s.Master.tell(ctx, notice{obstacle}); err == nil { // a failure only costs the master the cause
 		s.lastReported = obstacle
+		s.reportedOn = current
 	}
 }
 
@@ -217,7 +221,7 @@ func (s *Steps) ask(ctx context.Context) (notice, error) {
 	defer cancel()
 	for {
 		reply, err := s.Master.tell(ctx, notice{})
-		if err == nil || errors.Is(err, errOldMaster) || !lifecycle.Sleep(ctx, 5*pollInterval) {
+		if err == nil || errors.Is(err, errOldMaster) || !lifecycle.Sleep(ctx, masterWait/(maxNotices/2)) {
 			return reply, err
 		}
 	}

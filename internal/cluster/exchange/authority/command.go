@@ -56,6 +56,7 @@ type Report struct {
 	Token     string     `json:"token,omitempty"`     // only after OpInvite; a secret
 	Addresses []string   `json:"addresses,omitempty"` // the addresses in Token
 	ID        string     `json:"id,omitempty"`        // the invitation of Token
+	Warning   string     `json:"warning,omitempty"`   // about the invitation
 	Migrated  []Migrated `json:"migrated,omitempty"`  // only after OpMigrate
 }
 

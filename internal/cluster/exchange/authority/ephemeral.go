@@ -82,7 +82,8 @@ func (m *Master) RevokeEphemeral(ctx context.Context, key identity.Fingerprint) 
 		}
 		return nil
 	})
-	return isRevoked && err == nil, err
+	stored := m.register().nodes[key] // an error may also come after the commit
+	return isRevoked && (stored == nil || stored.Forgotten), err
 }
 
 // Former returns the names whose identities are all revoked.
@@ -100,9 +101,21 @@ func (m *Master) Former() map[string]bool {
 	return former
 }
 
-// ExpiryNotice returns a warning if ephemeral workers soon can't join any more, and otherwise "". It
+const noBucket = "Ephemeral workers can't leave by themselves, because the cluster has no bucket for their alerts; see docs/bucket.md."
+
+func (m *Master) lacksBucket() bool { return m.cfg.HasBucket != nil && !m.cfg.HasBucket() }
+
+// Remark returns a sentence if ephemeral workers can't leave, or soon can't join. Otherwise it returns "".
+func (m *Master) Remark() string {
+	if m.lacksBucket() && len(m.Ephemerals()) > 0 {
+		return noBucket
+	}
+	return m.expiryRemark()
+}
+
+// expiryRemark returns a warning if ephemeral workers soon can't join any more, and otherwise "". It
 // considers the open ephemeral invitation that expires last, and only if a worker has used it.
-func (m *Master) ExpiryNotice() string {
+func (m *Master) expiryRemark() string {
 	now := time.Now()
 	var last *invitation
 	for _, i := range m.register().invitations {

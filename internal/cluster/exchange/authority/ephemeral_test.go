@@ -80,15 +80,15 @@ func TestEphemeral_StaysSoForAMasterFromAnOlderBackup(t *testing.T) {
 func TestEphemeral_TheEndOfTheLastInvitationIsMentioned(t *testing.T) {
 	m := newNode(t, "a").lead(nil)
 	check.Must(t, newNode(t, "w").join(m.ephemeralToken(Unlimited)))
-	before := m.ExpiryNotice()
+	before := m.Remark()
 	m.edit(func(r *register) {
 		for _, i := range r.invitations {
 			i.Created = i.Created.Add(-maxValid)
 		}
 	})
-	soon := m.ExpiryNotice()
+	soon := m.Remark()
 	m.ask(Request{Op: OpInviteEphemeral, Role: identity.Worker, Uses: 1, Valid: maxValid})
-	if replaced := m.ExpiryNotice(); before != "" || !strings.Contains(soon, "invite --ephemeral") || replaced != "" {
+	if replaced := m.Remark(); before != "" || !strings.Contains(soon, "invite --ephemeral") || replaced != "" {
 		t.Errorf("got %q, %q and %q", before, soon, replaced)
 	}
 }
@@ -142,5 +142,16 @@ func TestRegister_UsedInvitationsMakeRoom(t *testing.T) {
 	r.pruneInvitations(time.Now())
 	if len(r.invitations) != 1 || r.invitations["7"] == nil {
 		t.Errorf("%d invitations are left", len(r.invitations))
+	}
+}
+
+func TestEphemeral_AMissingBucketIsMentioned(t *testing.T) {
+	m := newNode(t, "a").lead(nil)
+	m.cfg.HasBucket = func() bool { return false }
+	before := m.Remark()
+	check.Must(t, newNode(t, "w").join(m.ephemeralToken(1)))
+	invited := m.ask(Request{Op: OpInviteEphemeral, Role: identity.Worker, Uses: 1, Valid: maxValid})
+	if before != "" || m.Remark() != noBucket || invited.Warning != noBucket {
+		t.Errorf("got %q, %q and %q", before, m.Remark(), invited.Warning)
 	}
 }

@@ -48,6 +48,8 @@ type MasterConfig struct {
 	RemoveMember func(ctx context.Context, name string) error
 	// EphemeralWorkers makes the plain workers of a standing invitation ephemeral.
 	EphemeralWorkers bool
+	// HasBucket reports whether the cluster has a bucket. It may be nil.
+	HasBucket func() bool
 	// Joined is called before a node gets its certificate, since it needn't confirm that. It may be nil.
 	Joined func(node identity.Peer, invitation, address string)
 
