@@ -26,7 +26,7 @@ func (db *database) resolver(b *base) removedagents.Resolver {
 }
 
 func (s *roleRunner) masterRemovedAgents(context.Context, *role) (rolePart, error) {
-	return rolePart{exchanges: []member.Exchange{removedsync.Master{Table: s.removed}}}, nil
+	return rolePart{exchanges: []member.Exchange{removedsync.Master{Table: s.removed, Log: s.log}}}, nil
 }
 
 func (s *roleRunner) workerRemovedAgents(context.Context, *role) (rolePart, error) {

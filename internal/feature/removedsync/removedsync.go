@@ -9,6 +9,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"log/slog"
 	"maps"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/cluster/transport/session"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
 )
@@ -35,7 +37,10 @@ const (
 )
 
 // Master is the master's end of the exchange.
-type Master struct{ Table *removedagents.Table }
+type Master struct {
+	Table *removedagents.Table
+	Log   *slog.Logger // may be nil
+}
 
 // Offer implements member.Exchange.
 func (m Master) Offer(s *session.Session, mux *session.Mux) func(context.Context) {
@@ -49,10 +54,15 @@ func (m Master) Offer(s *session.Session, mux *session.Mux) func(context.Context
 		if !s.WaitPeerHas(ctx, feature) {
 			return
 		}
+		var failures logging.Recurring
 		for ctx.Err() == nil {
 			changed := m.Table.Changed()
-			if m.round(ctx, s) != nil { // the worker logs its failure
-				lifecycle.Sleep(ctx, retryTime)
+			if err := m.round(ctx, s); err != nil {
+				if lifecycle.Sleep(ctx, retryTime) { // otherwise the session has ended
+					failures.Fail(logging.OrDiscard(m.Log), slog.LevelWarn,
+						"Can't exchange the groups of removed agents with a worker, so its searches may lack their alerts; retrying.",
+						slog.String("node", s.Name()), slog.Any("error", err))
+				}
 				continue
 			}
 			lifecycle.Sleep(ctx, pause)

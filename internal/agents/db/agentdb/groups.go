@@ -49,8 +49,8 @@ func (s *Store) FindGroup(ctx context.Context, name string) (Page, error) {
 	return s.rows(ctx, "SELECT id FROM `group` WHERE name = ?1", name)
 }
 
-// InsertGroup adds a group. The group doesn't inherit the removed agents of an earlier group with its name.
-// InsertGroup returns agent.ErrGroupName for an invalid name, and a QueryError if the group exists.
+// InsertGroup adds a group. It returns agent.ErrGroupName for an invalid name, and a
+// QueryError if the group exists.
 func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	if err := agent.CheckGroupName(name); err != nil {
 		return fmt.Errorf("insert group: %w", err)
@@ -58,9 +58,6 @@ func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	return s.writeGroups(ctx, func(t *tx) error {
 		if err := t.exec("INSERT INTO `group` (name) VALUES (?1)", name); err != nil {
 			return err
-		}
-		if s.o.Removed != nil && s.master.Load() {
-			s.o.Removed.ForgetGroup(ctx, name)
 		}
 		t.noteGroup(name, true)
 		t.lists = nil // the cached lists may treat the new group as missing

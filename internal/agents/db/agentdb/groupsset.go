@@ -343,6 +343,9 @@ func (s *Store) DeleteGroupAndCheck(ctx context.Context, name string) (groupless
 			return false, err
 		}
 	}
+	if s.o.Removed != nil && s.master.Load() {
+		s.o.Removed.ForgetGroup(ctx, name)
+	}
 	return groupless, nil
 }
 

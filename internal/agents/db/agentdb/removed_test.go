@@ -36,3 +36,15 @@ func TestRemoved_KeepsTheLastGroupsOnAWorker(t *testing.T) {
 	wantRecord(2, "web")
 	wantRecord(3, "waits")
 }
+
+// A database that was lost gets its groups again, and they aren't new.
+func TestRemoved_LeaveAGroupOnlyWhenItIsDeleted(t *testing.T) {
+	ctx, s := t.Context(), start(t)
+	s.master.Store(true)
+	s.o.Removed = removedagents.InMemory(nil)
+	s.o.Removed.Add(ctx, []removedagents.Agent{{ID: 1, Groups: "web,shop"}}, true)
+	check.Must(t, s.InsertGroup(ctx, "web"), s.InsertGroup(ctx, "shop"), s.DeleteGroup(ctx, "shop"))
+	if got := s.o.Removed.Holders(1); len(got) != 1 || got[0].Groups != "web" {
+		t.Errorf("got %+v", got)
+	}
+}
