@@ -7,8 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/cluster/exchange/nodeinfo"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/installation/trustedtime"
+	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/status"
 )
@@ -91,7 +93,8 @@ func (m *Master) judgeClocks(workers []member.Member) clockVerdict {
 			continue
 		}
 		// Wazuh and Testudo 0.4 send their time only with agents' states.
-		if info := m.cfg.Snapshot(w).Info; info.HasLead {
+		s, _ := diskwatch.Call(m.cfg.Cluster.Disks, &m.leadGuard, diskwatch.Moment, func() nodeinfo.Snapshot { return m.cfg.Snapshot(w) })
+		if info := s.Info; info.HasLead {
 			leads[w.Name] = min(max(info.Lead, -maxLead), maxLead)
 		}
 	}

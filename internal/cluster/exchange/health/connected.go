@@ -44,7 +44,11 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 			Remedy: fmt.Sprintf("See 'testudo doctor %s'.", m.name),
 		})
 	}
-	return r.summarisedAsConnected()
+	r = r.summarisedAsConnected()
+	if !ok && r.State == Well {
+		r.Summary = r.Node + " is connected."
+	}
+	return r
 }
 
 // progressOf returns the findings about the exchanges with a connected worker.

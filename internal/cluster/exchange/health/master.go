@@ -65,7 +65,7 @@ type Master struct {
 	takers atomic.Pointer[[]string] // the workers that took agents in the last Round
 
 	// The stores behind MasterConfig.Remark, Snapshot and LeftOut may wait for the master's disk.
-	remarkGuard, progressGuard diskwatch.Guard
+	remarkGuard, progressGuard, leadGuard diskwatch.Guard
 }
 
 // NewMaster returns a Master that reports from the sources in cfg.
