@@ -266,7 +266,8 @@ func (db *database) maintain(b *base, roles *roleSwitch, disconnected func([]age
 	})
 	db.run("agents and groups follow files", db.reconciler.Run)
 	db.states = agentstatus.New(agentstatus.Config{
-		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected, IsEphemeral: db.isEphemeral(b),
+		Source: table, Silence: b.cfg.Agents.DisconnectionTime, Disconnected: disconnected,
+		IsEphemeral: db.isEphemeral(b), CountEphemeral: db.countEphemeral(b),
 		IsWorker: b.isWorker, Node: b.cfg.Cluster.NodeName, Log: b.taskLog("Silent agents"), Metrics: b.metrics, Health: b.health,
 	})
 	db.run("agents by state", db.states.Run)

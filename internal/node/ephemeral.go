@@ -27,6 +27,19 @@ func (db *database) isEphemeral(b *base) func(agent.ID) bool {
 	}
 }
 
+// countEphemeral returns agentstatus.Config.CountEphemeral.
+func (db *database) countEphemeral(b *base) func(context.Context) (connected, total int) {
+	if db.store == nil {
+		return nil
+	}
+	return func(ctx context.Context) (int, int) { return ephemeral.Count(ctx, db.store, b.expiryOf) }
+}
+
+// expiryOf returns the expiry of an agent whose groups are in a comma-separated list.
+func (b *base) expiryOf(list string) groups.Expiry {
+	return groups.ExpiryOf(b.home, strings.Split(list, ",")...)
+}
+
 // masterEphemeral builds the task that removes the expired agents of ephemeral groups.
 func (s *roleRunner) masterEphemeral(_ context.Context, r *role) (rolePart, error) {
 	if s.db.store == nil {
@@ -37,7 +50,7 @@ func (s *roleRunner) masterEphemeral(_ context.Context, r *role) (rolePart, erro
 	end := &ephemeral.Master{
 		Agents:   s.db.store,
 		Cluster:  cluster,
-		ExpiryOf: func(list string) groups.Expiry { return groups.ExpiryOf(s.home, strings.Split(list, ",")...) },
+		ExpiryOf: s.expiryOf,
 		Grace:    agentstatus.Grace(s.cfg.Agents.DisconnectionTime),
 		IsDeaf: func() bool {
 			isOnlyNode := len(cluster.Names()) == 1

@@ -125,7 +125,10 @@ func SetExpiry(home confine.Dir, group string, e Expiry) error {
 			return nil
 		}
 		deletemark.Announce(home, file)
-		return home.Remove(file)
+		if err := home.Remove(file); err != nil {
+			return err
+		}
+		return openfile.Sync(home.OpenFile, path.Dir(file)) // or a power cut could silence the agents again
 	}
 	if group == agent.DefaultGroup {
 		return ErrDefaultEphemeral

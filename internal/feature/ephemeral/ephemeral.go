@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
@@ -39,6 +40,7 @@ type Agents interface {
 	GroupLists() map[string]int
 	EachAbsent(ctx context.Context, visit func(a agentdb.Absence, since time.Time)) error
 	IsConnected(id agent.ID) bool
+	PresentGroups(id agent.ID) []string
 }
 
 // Master is the master's end of the exchange, for one term. Set all exported fields, and call Run.
@@ -69,7 +71,7 @@ func (m *Master) Run(ctx context.Context) error {
 	w := watch{grace: m.Grace, clock: m.Clock}
 	pause := min(interval, max(m.Grace/4, time.Second/4))
 	for lifecycle.WaitTick(ctx, pause) {
-		absent, err := m.absent(ctx)
+		absent, err := absences(ctx, m.Agents, m.ExpiryOf)
 		if err == nil {
 			canHear := len(m.Cluster.Absent()) == 0 && !m.IsDeaf()
 			due := w.update(time.Now(), absent, canHear)
@@ -84,23 +86,34 @@ func (m *Master) Run(ctx context.Context) error {
 	return nil
 }
 
-// absent returns the ephemeral agents that aren't connected.
-func (m *Master) absent(ctx context.Context) (absent []absence, err error) {
+// absences returns the ephemeral agents that aren't connected.
+func absences(ctx context.Context, agents Agents, expiryOf func(groupList string) groups.Expiry) (absent []absence, err error) {
 	expiries := map[string]time.Duration{}
-	for list := range m.Agents.GroupLists() {
-		if e := m.ExpiryOf(list); e > 0 {
+	for list := range agents.GroupLists() {
+		if e := expiryOf(list); e > 0 {
 			expiries[list] = time.Duration(e)
 		}
 	}
 	if len(expiries) == 0 {
 		return nil, nil
 	}
-	err = m.Agents.EachAbsent(ctx, func(a agentdb.Absence, since time.Time) {
+	err = agents.EachAbsent(ctx, func(a agentdb.Absence, since time.Time) {
 		if expiry, isEphemeral := expiries[a.Groups]; isEphemeral {
 			absent = append(absent, absence{a, since, expiry})
 		}
 	})
 	return absent, err
+}
+
+// Count returns how many ephemeral agents are connected, and how many exist.
+func Count(ctx context.Context, agents Agents, expiryOf func(groupList string) groups.Expiry) (connected, total int) {
+	for list, n := range agents.GroupLists() {
+		if expiryOf(list) > 0 {
+			total += n
+		}
+	}
+	absent, _ := absences(ctx, agents, expiryOf) // it fails only if ctx ends
+	return total - len(absent), total
 }
 
 // removeAll removes the due agents, unless a node reports them as connected. It stops if a node doesn't answer.
@@ -111,7 +124,8 @@ func (m *Master) removeAll(ctx context.Context, due []absence) error {
 			return nil
 		}
 		for _, a := range batch {
-			if slices.Contains(connected, a.ID) || m.Agents.IsConnected(a.ID) {
+			expiry := m.ExpiryOf(strings.Join(m.Agents.PresentGroups(a.ID), ",")) // an operator may have changed it meanwhile
+			if slices.Contains(connected, a.ID) || m.Agents.IsConnected(a.ID) || time.Duration(expiry) != a.expiry {
 				continue
 			}
 			if err := m.Remove(ctx, a.ID, a.Name); err != nil {

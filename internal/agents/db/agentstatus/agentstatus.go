@@ -69,6 +69,8 @@ type Config struct {
 	Disconnected func(ids []agent.ID)
 	// IsEphemeral reports whether an agent is expected to fall silent. It may be nil.
 	IsEphemeral func(agent.ID) bool
+	// CountEphemeral returns how many such agents are connected to any node, and how many exist. It may be nil.
+	CountEphemeral func(context.Context) (connected, total int)
 	// IsWorker reports whether the node is a worker at the moment. nil means never.
 	IsWorker func() bool
 	Node     string // this node's name
@@ -201,6 +203,10 @@ func (t *Tracker) sweep(ctx context.Context) {
 	}
 	watched := n - ephemeral
 	present := before.connected() - t.elsewhere(before) - ephemeral
+	if watched >= manySilent {
+		stillConnected, _ := t.countEphemeral(ctx)
+		present = max(present-stillConnected, watched)
+	}
 	if watched >= manySilent && watched > present/2 {
 		t.connectedBefore = present
 		t.isWarning.Store(true)

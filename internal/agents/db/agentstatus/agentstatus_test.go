@@ -185,6 +185,28 @@ func TestRun_ManyFallSilent(t *testing.T) {
 	})
 }
 
+func TestRun_ConnectedEphemeralAgentsHideNoMassTimeout(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const watched, ephemeral = 40, 100
+		board := status.NewBoard()
+		db := newFakeSource(watched+ephemeral, "w1")
+		startTracker(t, Config{
+			Source: db, Silence: time.Minute, Health: board,
+			IsEphemeral:    func(id agent.ID) bool { return id > watched },
+			CountEphemeral: func(context.Context) (int, int) { return ephemeral, ephemeral },
+		})
+		for range 30 {
+			advance(10 * time.Second)
+			for id := range agent.ID(ephemeral) {
+				db.keepAlive(watched + 1 + id)
+			}
+		}
+		if all := board.All(); len(all) != 1 || !strings.HasPrefix(all[0].Detail, "40 of 40 ") {
+			t.Errorf("conditions %+v", all)
+		}
+	})
+}
+
 func TestRun_ManyEphemeralAgentsFallSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		board := status.NewBoard()

@@ -52,12 +52,24 @@ func (t *Tracker) count(ctx context.Context) {
 	t.latest = counts
 	t.mu.Unlock()
 	t.publish(counts)
-	// After a mass timeout, clear the health warning once the number of connected
-	// agents is back to half of what it was. If agents have been removed since, half of
-	// all remaining agents is enough.
-	if t.connectedBefore > 0 && counts.connected()-t.elsewhere(counts) >= min(t.connectedBefore, counts.Total)/2 {
+	if t.connectedBefore > 0 && t.haveHalfReturned(ctx, counts) {
 		t.endWarning()
 	}
+}
+
+// haveHalfReturned reports whether half of the watched agents are connected again after a mass timeout.
+// If agents have been removed since, half of all remaining ones is enough.
+func (t *Tracker) haveHalfReturned(ctx context.Context, counts Counts) bool {
+	connected, total := t.countEphemeral(ctx)
+	return counts.connected()-t.elsewhere(counts)-connected >= min(t.connectedBefore, counts.Total-total)/2
+}
+
+// countEphemeral is Config.CountEphemeral on a master. A worker counts only its own agents, so it gets zeros.
+func (t *Tracker) countEphemeral(ctx context.Context) (connected, total int) {
+	if t.cfg.CountEphemeral == nil || t.isWorker {
+		return 0, 0
+	}
+	return t.cfg.CountEphemeral(ctx)
 }
 
 // sumUp computes the totals and merges all but the maxNodes largest nodes into one.

@@ -180,6 +180,9 @@ func conditionsOf(listed []*refused, own wazuhversion.Release) (all status.Condi
 		if first.Machine.Reason == TooNew {
 			remedy = admitVersion(first.Detail)
 		}
+		if id := cmp.Or(first.Owner, first.Machine.Agent); id != 0 && len(byName[name]) == 1 {
+			remedy = strings.ReplaceAll(remedy, "remove ID", "remove "+id.String())
+		}
 		all = append(all, first.Machine.Reason.declaration().With(describeAll(byName[name], own), remedy))
 	}
 	return all

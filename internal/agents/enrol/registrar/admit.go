@@ -290,7 +290,12 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 	existing.KeyHash = hash
 	now := time.Now()
 	existing = m.withTrustedTimes(m.sinceTakeover(old, existing), now)
-	replace, why := w.force.Decide(existing, w.hash, now.Unix())
+	force := w.force
+	if existing.Status == agent.Disconnected && m.succeedsEphemeral(old, w) {
+		force.Disconnected = 0
+		force.AfterRegistration = 0
+	}
+	replace, why := force.Decide(existing, w.hash, now.Unix())
 	if replace && m.wouldEndWatch(old, w) {
 		return verdict{why: "it is watched, and the new agent asks only for ephemeral groups; remove it yourself if that is right"}
 	}
@@ -306,6 +311,12 @@ func (m *Master) wouldEndWatch(old keystore.Entry, w candidate) bool {
 	}
 	asksToBeEphemeral := groups.ExpiryOf(m.cfg.Home, w.groups...) > 0
 	return asksToBeEphemeral && !m.cfg.IsEphemeral(numericID(old))
+}
+
+// succeedsEphemeral reports whether the candidate and the agent that it would replace are both ephemeral.
+// Autoscalers reuse names, so the candidate needn't wait for the times of <force>.
+func (m *Master) succeedsEphemeral(old keystore.Entry, w candidate) bool {
+	return m.cfg.IsEphemeral != nil && m.cfg.IsEphemeral(numericID(old)) && groups.ExpiryOf(m.cfg.Home, w.groups...) > 0
 }
 
 // withTrustedTimes corrects an agent's timestamps for a wrong clock. A timestamp that is too old would get the
