@@ -2,9 +2,12 @@ package spool
 
 import (
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 	"syscall"
 
 	"testudo/internal/platform/openfile"
@@ -72,7 +75,7 @@ func (s *Spool) discardPrevious() error {
 	c.mu.Unlock()
 
 	for path, wanted := range sizes {
-		isWritten, err := syncOutput(path, wanted)
+		isWritten, err := s.secureOutput(path, wanted)
 		if err != nil {
 			return err
 		}
@@ -89,6 +92,62 @@ func (s *Spool) discardPrevious() error {
 	defer c.mu.Unlock()
 	c.previous.empty()
 	return nil
+}
+
+// secureOutput is like syncOutput, but rewrites the file's outputs first if its last sync has failed.
+// The kernel marks the pages of a failed sync as clean, so another sync alone would skip them.
+// The caller holds checkpointing.
+func (s *Spool) secureOutput(path string, wanted int64) (isWritten bool, err error) {
+	c := &s.commits
+	if i := slices.Index(c.unsynced, path); i >= 0 {
+		if err := rewriteOutputs(s.o.Home, path); err != nil && !isGone(err) {
+			return false, err
+		}
+		c.unsynced = slices.Delete(c.unsynced, i, i+1)
+	}
+	isWritten, err = syncOutput(path, wanted)
+	if err != nil {
+		c.unsynced = append(c.unsynced, path)
+	}
+	return isWritten, err
+}
+
+// rewriteOutputs writes a file's outputs again, from both commit files. It stops at the end of the
+// file, because the caller of Commit appends the rest.
+func rewriteOutputs(home, path string) error {
+	commits, err := readCommits(os.OpenFile, home)
+	if err != nil {
+		return err
+	}
+	file, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	for _, o := range outputsOf(commits) {
+		if filepath.Join(home, o.Path) != filepath.Clean(path) {
+			continue
+		}
+		if err := o.rewrite(file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rewrite writes the part of o.Data that lies within the file. It leaves the file alone if somebody
+// has truncated or replaced it.
+func (o Output) rewrite(file *os.File) error {
+	written := make([]byte, len(o.Data))
+	n, err := file.ReadAt(written, o.Offset)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	if !o.matches(written[:n]) {
+		return nil
+	}
+	_, err = file.WriteAt(o.Data[:n], o.Offset)
+	return err
 }
 
 // syncOutput syncs an output file, and reports whether it had the wanted size by then. A file that

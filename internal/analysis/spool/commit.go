@@ -13,6 +13,8 @@ import (
 // stays until a checkpoint has synced all its effects.
 type commitLog struct {
 	checkpointing sync.Mutex // lock it before mu
+	// unsynced lists the output files whose last sync has failed. checkpointing guards it.
+	unsynced []string
 
 	mu       sync.Mutex // lock it before Spool.maintaining
 	current  commitFile // gets the commits

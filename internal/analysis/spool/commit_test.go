@@ -219,3 +219,28 @@ func TestRecover_Version1(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// A failed sync loses the written outputs of both commit files, which then read as zeros.
+func TestMaintain_RewritesOutputsAfterAFailedSync(t *testing.T) {
+	a := newAnalyser(t, 4<<20)
+	a.add("a 1", "a 2", "a 3")
+	a.analyse(1, true)
+	a.write()
+	aside := a.alerts + ".aside"
+	check.Must(t, os.Rename(a.alerts, aside), os.Symlink("/proc/version", a.alerts)) // a regular file that can't be synced
+	a.Maintain()
+	if len(a.o.Health.All()) != 1 {
+		t.Fatalf("got the conditions %+v", a.o.Health.All())
+	}
+
+	check.Must(t, os.Rename(aside, a.alerts))
+	a.analyse(1, true)
+	a.write()
+	a.analyse(1, true)
+	check.Must(t, os.WriteFile(a.alerts, make([]byte, len("a 1\na 2\n")), 0o640))
+	a.Maintain()
+	a.write()
+	if got := string(a.read(a.alerts)); got != "a 1\na 2\na 3\n" || len(a.o.Health.All()) > 0 {
+		t.Errorf("got %q, and the conditions %+v", got, a.o.Health.All())
+	}
+}

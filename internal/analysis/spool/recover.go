@@ -139,16 +139,21 @@ func (o Output) complete(file *os.File, size int64) error {
 	if _, err := file.ReadAt(written, o.Offset); err != nil {
 		return err
 	}
-	if bytes.Equal(written, o.Data) {
+	if bytes.Equal(written, o.Data) || !o.matches(written) {
 		return nil
-	}
-	for i, c := range written {
-		if c != o.Data[i] && c != 0 { // a power failure may leave zeros in place of unwritten blocks
-			return nil
-		}
 	}
 	_, err := file.WriteAt(o.Data, o.Offset)
 	return err
+}
+
+// matches reports whether o.Data begins with written, apart from the zeros that stand for unwritten blocks.
+func (o Output) matches(written []byte) bool {
+	for i, c := range written {
+		if c != o.Data[i] && c != 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // LastOutputs returns the outputs of a stopped node's last commits, which its next start completes.
