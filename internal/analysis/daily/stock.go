@@ -44,12 +44,14 @@ func (w *worker) takeStock(today time.Time) (stock, error) {
 			w.measure(d)
 		}
 		listings[i] = w.newListing(s, days, today)
+		listings[i].order, err = dayfile.Series(s).Order(w.path(s.Dir))
+		failed.add(err)
 	}
 	return listings, failed.first
 }
 
 func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
-	l := &listing{series: s, all: days, order: dayfile.Series(s).Order(w.path(s.Dir))}
+	l := &listing{series: s, all: days}
 	end := today
 	if open, ok := w.openDay(s, days); ok && open.Before(today) {
 		end = open

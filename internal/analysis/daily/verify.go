@@ -47,7 +47,11 @@ func Verify(ctx context.Context, home string, since time.Time) ([]Chain, error) 
 
 func verifySeries(ctx context.Context, home string, days []*day, since time.Time) Chain {
 	c := Chain{Name: filepath.Base(days[0].Current), Restarts: []string{}, Problems: []string{}}
-	order := dayfile.Series(days[0].series).Order(filepath.Join(home, days[0].Dir))
+	order, err := dayfile.Series(days[0].series).Order(filepath.Join(home, days[0].Dir))
+	if err != nil {
+		c.fail("the order of the files can't be read: %v", err)
+		return c
+	}
 	today := dayInUse(days, order)
 	isSigned := func(d *day) bool { return d.signed && !d.date.After(today) }
 	for i, d := range days {

@@ -94,6 +94,9 @@ type Unreadable struct {
 	first, last int   // the days that the directory covers
 }
 
+// AllUnreadable returns an Unreadable that covers every day.
+func AllUnreadable(err error) Unreadable { return Unreadable{err, 0, math.MaxInt} }
+
 // Overlaps reports whether the directory covers one of the days from first to last.
 func (u Unreadable) Overlaps(first, last int) bool { return u.first <= last && first <= u.last }
 

@@ -2,9 +2,11 @@ package dayfile
 
 import (
 	"cmp"
+	"errors"
 	"io/fs"
 	"math"
 	"slices"
+	"syscall"
 
 	"testudo/internal/platform/statefile"
 )
@@ -33,10 +35,14 @@ func (s Series) OrderFile() statefile.File[Order] {
 }
 
 // Order returns the Order of the series' files in dir. Load it after listing the files, because
-// the writer saves the Order before it creates a file.
-func (s Series) Order(dir string) Order {
-	o, _ := statefile.LoadFrom(dir, s.OrderFile()) // without it, the IDs give the order
-	return o
+// the writer saves the Order before it creates a file. If the Order's file is missing or damaged,
+// the IDs give the order. An error means that the order is unknown.
+func (s Series) Order(dir string) (Order, error) {
+	o, err := statefile.LoadFrom(dir, s.OrderFile())
+	if statefile.MustKeep(err) && !errors.Is(err, syscall.ENOTDIR) {
+		return Order{}, err
+	}
+	return o, nil
 }
 
 // Files returns the IDs of the series' files in dir, unsorted. It omits unreadable directories.

@@ -24,11 +24,16 @@ func (c *Catalogue) relist() error {
 		c.watch.KeepPolling()
 		return err
 	}
+	order, err := c.dir.Order()
+	if err != nil {
+		c.watch.KeepPolling()
+		return err
+	}
 	present := make(map[dayfile.ID]shelved, len(listing.Files))
 	for _, id := range listing.Files {
 		present[id] = c.files[id]
 	}
-	c.ids = slices.SortedFunc(slices.Values(listing.Files), c.dir.Order().Compare)
+	c.ids = slices.SortedFunc(slices.Values(listing.Files), order.Compare)
 	c.files = present
 	c.listed = time.Now()
 	if c.watch != nil {

@@ -76,7 +76,7 @@ func (d Dir) Pruned() dayfile.Pruned {
 }
 
 // Order returns the order in which the files were written.
-func (d Dir) Order() dayfile.Order { return d.series().Order(d.path(d.String())) }
+func (d Dir) Order() (dayfile.Order, error) { return d.series().Order(d.path(d.String())) }
 
 // Listing holds the files of a Dir.
 type Listing struct {

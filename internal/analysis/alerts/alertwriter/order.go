@@ -16,7 +16,10 @@ import (
 func (w *Writer) openDay(f *file, now time.Time) error {
 	dir := filepath.Join(w.o.Dir, f.folder.name)
 	files := f.series.Files(dir)
-	order := f.series.Order(dir)
+	order, err := f.series.Order(dir)
+	if err != nil {
+		return err
+	}
 	previous := linkedFile(f, dir, files)
 	isSigned := exists(w.path(f, now, 0) + ".sum")
 

@@ -41,7 +41,9 @@ func TestWriter_RecordsTheOrderOfItsFiles(t *testing.T) {
 
 		alerts := filepath.Join(dir, "alerts")
 		files := dayfile.AlertsJSON.Files(alerts)
-		slices.SortFunc(files, dayfile.AlertsJSON.Order(alerts).Compare)
+		order, err := dayfile.AlertsJSON.Order(alerts)
+		check.Must(t, err)
+		slices.SortFunc(files, order.Compare)
 		var got strings.Builder
 		for _, id := range files {
 			text, err := os.ReadFile(filepath.Join(alerts, dayfile.AlertsJSON.Name(id)))
@@ -52,4 +54,17 @@ func TestWriter_RecordsTheOrderOfItsFiles(t *testing.T) {
 			r.Fatalf("the files %v hold %q, want %q", files, got.String(), want.String())
 		}
 	})
+}
+
+func TestOpen_KeepsAnUnreadableOrder(t *testing.T) {
+	o := Options{Dir: t.TempDir(), Use: AlertsJSON}
+	closeWriter(t, open(t, o, evening))
+	path := filepath.Join(o.Dir, "alerts", dayfile.AlertsJSON.OrderFile().Name)
+	check.Must(t, os.Symlink(path, path))
+	if w, err := Open(o, evening.AddDate(0, 0, -1)); err == nil {
+		closeWriter(t, w)
+		t.Error("got no error")
+	}
+	_, err := os.Readlink(path)
+	check.Must(t, err)
 }

@@ -78,7 +78,10 @@ func (f *Forwarder) needs(path string) bool {
 	if f.d.Mirror != nil {
 		return f.d.Mirror.Needs(dayfile.IDOf(name))
 	}
-	order := orderIn(f.in.dir, f.d.Source)
+	order, err := orderIn(f.in.dir, f.d.Source)
+	if err != nil {
+		return true // any file may be undelivered, and the reader reports the error
+	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return order.compare(f.done.File, name) <= 0

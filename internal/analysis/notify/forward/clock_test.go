@@ -102,3 +102,37 @@ func TestForwarder_SendsAllOfANewFileWithAnEarlierName(t *testing.T) {
 		}
 	})
 }
+
+func TestForwarder_WaitsForAnUnreadableOrder(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		logs, first := filepath.Join(s.home.Name(), "logs"), time.Date(2000, 1, 1, 12, 0, 0, 0, time.UTC)
+		w, err := alertwriter.Open(alertwriter.Options{Dir: logs, Use: alertwriter.AlertsJSON, Zone: time.UTC}, first.AddDate(0, 0, 1))
+		check.Must(s.t, err)
+		write := func(text string) {
+			b := alertwriter.Batch{Text: []byte(record(JSON, 10, text))}
+			b.End(alertwriter.AlertsJSON, -1)
+			w.Append(&b)
+			time.Sleep(time.Minute)
+		}
+		s.start(Destination{})
+		write("old")
+		s.stop()
+		w.Rotate(first)
+		write("new")
+		check.Must(s.t, w.Close())
+
+		order := filepath.Join(logs, "alerts", ".order-json")
+		check.Must(s.t, os.Rename(order, order+".aside"), os.Symlink(order, order))
+		s.start(Destination{})
+		time.Sleep(time.Minute)
+		if len(s.pool.WaitingFor("logs/alerts/2000/Jan/ossec-alerts-01.json")) == 0 {
+			s.t.Error("the retention may delete the undelivered file")
+		}
+		check.Must(s.t, os.Rename(order+".aside", order))
+		time.Sleep(10 * time.Minute)
+		s.stop()
+		if want := []string{"old", "new"}; !slices.Equal(s.received, want) {
+			s.t.Errorf("got %q, want %q", s.received, want)
+		}
+	})
+}

@@ -17,7 +17,10 @@ import (
 // The zero value orders them by their dates and numbers.
 type fileOrder struct{ dayfile.Order }
 
-func orderIn(dir string, source Source) fileOrder { return fileOrder{source.series().Order(dir)} }
+func orderIn(dir string, source Source) (fileOrder, error) {
+	order, err := source.series().Order(dir)
+	return fileOrder{order}, err
+}
 
 func (o fileOrder) compare(a, b string) int { return o.Compare(dayfile.IDOf(a), dayfile.IDOf(b)) }
 
@@ -31,13 +34,17 @@ func (o fileOrder) isBefore(a, b position) bool {
 
 // listFiles returns the names of a source's day files in dir, in the order of writing. It also returns
 // that order, and the directories that it can't list. Compressed files are listed without their ".gz".
+// If the order can't be read, all days count as unreadable.
 func listFiles(dir string, source Source) (names []string, order fileOrder, unreadable []dayfile.Unreadable) {
 	unreadable = dayfile.Walk(dir, func(name string, _ fs.DirEntry) {
 		if name = strings.TrimSuffix(name, ".gz"); source.hasFile(name) {
 			names = append(names, name)
 		}
 	})
-	order = orderIn(dir, source)
+	order, err := orderIn(dir, source)
+	if err != nil {
+		unreadable = append(unreadable, dayfile.AllUnreadable(err))
+	}
 	slices.SortFunc(names, order.compare)
 	return slices.Compact(names), order, unreadable
 }

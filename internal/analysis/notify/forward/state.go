@@ -120,7 +120,7 @@ func (f *Forwarder) resume() {
 	}
 	f.in.at = f.state.position
 	f.in.trail = f.state.Trail
-	f.in.order = orderIn(f.in.dir, f.in.source)
+	f.in.order, _ = orderIn(f.in.dir, f.in.source) // the reader reads it again before it leaves a file
 	f.in.delivered = f.state.Delivered
 }
 

@@ -131,12 +131,16 @@ func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
 // findUrgent continues the search with a reader of its own. It returns the urgent alerts for one
 // delivery, and where the search has ended.
 func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end position) {
+	order, err := orderIn(f.in.dir, f.in.source)
+	if err != nil {
+		return nil, f.urgentSearch.at // the reader reports the error
+	}
 	search := f.newLookahead()
 	defer search.in.close()
 	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.urgentSearch.sent[search.in.began] }
 	search.held = f.held
 	search.in.at = f.in.at
-	if orderIn(f.in.dir, f.in.source).isBefore(f.in.at, f.urgentSearch.at) {
+	if order.isBefore(f.in.at, f.urgentSearch.at) {
 		search.in.at = f.urgentSearch.at
 	}
 	for len(alerts) == 0 && !search.atEnd && ctx.Err() == nil {

@@ -224,7 +224,10 @@ func (s *Store) follow(ctx context.Context, p rbac.Permissions, r *followRequest
 	f.Next = r.From.At
 	s.checkOutput(&f.scan.problems, selected.dir)
 	files := f.scan.listing.Files
-	order := selected.dir.Order()
+	order, err := selected.dir.Order()
+	if err != nil {
+		return nil, err
+	}
 	for len(files) > 0 && !order.IsMoved(files[len(files)-1]) && isOfTheFuture(selected.dir, files[len(files)-1]) {
 		files = files[:len(files)-1]
 	}
