@@ -243,7 +243,7 @@ func TestServices(t *testing.T) {
 		{embedded, health.Note, []string{"Agents connect at 127.0.0.1:", "Events are analysed with 2 rules"}},
 		{run(t, c), health.Warning, []string{"no process answers at queue/sockets/remote", "no process answers at queue/sockets/queue"}},
 	} {
-		services := status.Snapshots[health.Explainer](test.node.metrics)
+		services, _ := status.Snapshots[health.Explainer](test.node.metrics)
 		services = slices.DeleteFunc(services, func(s health.Explainer) bool { return s.Explain().Text == "" })
 		for i := range test.want {
 			if f := services[i].Explain(); f.Severity != test.severity || !strings.Contains(f.Text, test.want[i]) {

@@ -31,7 +31,8 @@ func (r *Registry) Gather() (all []Sample) {
 	for _, f := range r.families.Range {
 		f.(*family).measure(out)
 	}
-	for _, snapshot := range Snapshots[Measurer](r) {
+	snapshots, _ := Snapshots[Measurer](r) // the series of a stuck component are absent
+	for _, snapshot := range snapshots {
 		snapshot.Measure(out)
 	}
 	return all

@@ -22,6 +22,11 @@ type component struct {
 
 func snapshotType(c component) reflect.Type { return reflect.TypeOf(c.typedNil).Elem() }
 
+// label returns the name under which a stuck component is listed.
+func (c component) label() string {
+	return cmp.Or(c.name, snapshotType(c).Name(), snapshotType(c).String())
+}
+
 // Publish adds a component to r. snapshot returns the component's current state; it is
 // called on demand, possibly from several goroutines at once.
 //
@@ -60,19 +65,24 @@ func (r *Registry) published() []component {
 
 // Snapshots returns the current snapshot of each component whose snapshot type
 // implements the interface I, in the order in which they were published. It doesn't
-// read the other components, and leaves out nil pointers and stuck snapshots.
-func Snapshots[I any](r *Registry) (snapshots []I) {
+// read the other components, and leaves out nil pointers. stuck names the components
+// that are missing because they wait for a disk; see UseWatch.
+func Snapshots[I any](r *Registry) (snapshots []I, stuck []string) {
 	for _, c := range r.published() {
 		typ := snapshotType(c)
 		if !typ.Implements(reflect.TypeFor[I]()) {
 			continue
 		}
-		snapshot, _ := r.read(c) // a stuck snapshot is nil, which implements nothing
+		snapshot, ok := r.read(c)
+		if !ok {
+			stuck = append(stuck, c.label())
+			continue
+		}
 		if s, ok := snapshot.(I); ok && (typ.Kind() != reflect.Pointer || !reflect.ValueOf(s).IsNil()) {
 			snapshots = append(snapshots, s)
 		}
 	}
-	return snapshots
+	return snapshots, stuck
 }
 
 // MarshalJSON returns the snapshots of all components as one object, in the order of
@@ -84,7 +94,7 @@ func (r *Registry) MarshalJSON() ([]byte, error) {
 	for _, c := range slices.Concat(r.published(), []component{stuckList}) {
 		snapshot, ok := r.read(c)
 		if !ok {
-			stuck = append(stuck, cmp.Or(c.name, snapshotType(c).Name()))
+			stuck = append(stuck, c.label())
 		}
 		text, err := json.Marshal(snapshot)
 		switch {

@@ -47,7 +47,12 @@ type Elector interface {
 
 // FindElection returns the election that a node's components report, or nil.
 func FindElection(components *status.Registry) *Election {
-	if electors := status.Snapshots[Elector](components); len(electors) > 0 {
+	electors, _ := status.Snapshots[Elector](components)
+	return electionOf(electors)
+}
+
+func electionOf(electors []Elector) *Election {
+	if len(electors) > 0 {
 		return electors[0].Election()
 	}
 	return nil

@@ -84,7 +84,7 @@ type Report struct {
 
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"` // how long the node's disks last; nil if unknown
 
-	// Remark is a sentence of the master that goes with the verdict, but is no problem.
+	// Remark is a text that goes with the verdict, but is no problem.
 	Remark string `json:"remark,omitempty"`
 }
 
@@ -171,23 +171,40 @@ type Forecaster interface {
 }
 
 // addComponents adds the findings about the election and the version, and those of each Explainer.
+// The remark names the components that are stuck. They are no problem, because a busy disk stalls too.
 func (r *Report) addComponents(registry *status.Registry) {
-	for _, f := range FindElection(registry).Findings() {
+	electors, stuckElectors := status.Snapshots[Elector](registry)
+	for _, f := range electionOf(electors).Findings() {
 		r.add(f)
 	}
-	for _, s := range status.Snapshots[interface{ findings() []Finding }](registry) {
+	finders, stuckFinders := status.Snapshots[interface{ findings() []Finding }](registry)
+	for _, s := range finders {
 		for _, f := range s.findings() {
 			r.add(f)
 		}
 	}
-	for _, s := range status.Snapshots[Forecaster](registry) {
+	forecasters, stuckForecasters := status.Snapshots[Forecaster](registry)
+	for _, s := range forecasters {
 		r.DiskDays = s.DiskDays()
 	}
-	for _, s := range status.Snapshots[Explainer](registry) {
+	explainers, stuckExplainers := status.Snapshots[Explainer](registry)
+	for _, s := range explainers {
 		if f := s.Explain(); f.Text != "" {
 			r.add(f)
 		}
 	}
+	r.remarkOnStuck(slices.Concat(stuckElectors, stuckFinders, stuckForecasters, stuckExplainers))
+}
+
+// remarkOnStuck adds a sentence about the components whose findings the report lacks.
+func (r *Report) remarkOnStuck(components []string) {
+	if len(components) == 0 {
+		return
+	}
+	slices.Sort(components)
+	names := strings.Join(slices.Compact(components), ", ")
+	text := fmt.Sprintf("The report on %s lacks the parts that wait for a slow disk: %s.", r.Node, names)
+	r.Remark = strings.TrimSpace(r.Remark + " " + text)
 }
 
 // sorted returns r with its findings sorted stably, the most severe first.

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/pairtest"
+	"testudo/internal/testkit/stall"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -266,5 +267,19 @@ func TestMaster_ReportWhileAnotherWorkerLeaves(t *testing.T) {
 	m.cfg.Registry = func() Registry { return shrinking{w} }
 	if r := m.Report("w1"); r.State != Well {
 		t.Errorf("a connected worker is reported as %s", r.State)
+	}
+}
+
+func TestReport_NamesStuckComponents(t *testing.T) {
+	components := status.NewRegistry("test")
+	components.UseWatch(stall.Watch(t))
+	status.Publish(components, "spool", func() Explainer {
+		<-t.Context().Done()
+		return nil
+	})
+	r := Report{Node: "w1", State: Well}
+	r.addComponents(components)
+	if r.State != Well || len(r.Findings) > 0 || !strings.HasSuffix(r.Remark, "slow disk: spool.") {
+		t.Errorf("got %+v", r)
 	}
 }
