@@ -81,8 +81,17 @@ type refusedClient struct {
 type refusedClients struct {
 	health *status.Board
 
-	mu  sync.Mutex
-	all map[clientKey]*refusedClient
+	mu        sync.Mutex
+	all       map[clientKey]*refusedClient
+	byAddress map[netip.Addr][]*refusedClient // the same clients, so that a valid request scans only its own
+}
+
+func newRefusedClients(health *status.Board) refusedClients {
+	return refusedClients{
+		health:    health,
+		all:       map[clientKey]*refusedClient{},
+		byAddress: map[netip.Addr][]*refusedClient{},
+	}
 }
 
 // noteTry counts a request with an ended token.
@@ -96,6 +105,7 @@ func (cs *refusedClients) noteTry(token *EndedToken, from netip.Addr) {
 		cs.makeRoom()
 		c = &refusedClient{address: from, first: now, last: now}
 		cs.all[key] = c
+		cs.byAddress[from] = append(cs.byAddress[from], c)
 	}
 	hasChanged := c.token != *token
 	c.token = *token
@@ -122,7 +132,19 @@ func (cs *refusedClients) makeRoom() {
 			least = key
 		}
 	}
-	delete(cs.all, least)
+	cs.forget(least)
+}
+
+// forget removes a client. The caller holds cs.mu.
+func (cs *refusedClients) forget(key clientKey) {
+	gone := cs.all[key]
+	delete(cs.all, key)
+	rest := slices.DeleteFunc(cs.byAddress[key.address], func(c *refusedClient) bool { return c == gone })
+	if len(rest) == 0 {
+		delete(cs.byAddress, key.address)
+		return
+	}
+	cs.byAddress[key.address] = rest
 }
 
 // weight is lower for a client that is more likely to be a stranger.
@@ -141,8 +163,8 @@ func (cs *refusedClients) noteSuccess(sender string, from netip.Addr) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	hasChanged := false
-	for _, c := range cs.all {
-		isSame := c.address == from && (c.token.Name == sender || c.token.Name == "")
+	for _, c := range cs.byAddress[from] {
+		isSame := c.token.Name == sender || c.token.Name == ""
 		if isSame && !c.isShared {
 			hasChanged = hasChanged || c.isReported
 			c.hasSucceeded = true
@@ -164,7 +186,7 @@ func (cs *refusedClients) expire() {
 			c.isReported = false
 		}
 		if quiet > forgetTime {
-			delete(cs.all, key)
+			cs.forget(key)
 		}
 	}
 	cs.report()
@@ -193,9 +215,7 @@ func (cs *refusedClients) raise(condition status.Declaration, reported []*refuse
 		cs.health.Clear(condition)
 		return
 	}
-	slices.SortFunc(reported, func(a, b *refusedClient) int {
-		return cmp.Or(a.first.Compare(b.first), a.address.Compare(b.address), cmp.Compare(a.token.Hash, b.token.Hash))
-	})
+	sortByTurn(reported)
 	var facts []string
 	for _, c := range reported[:min(len(reported), maxNamed)] {
 		facts = append(facts, c.describe())
@@ -203,7 +223,22 @@ func (cs *refusedClients) raise(condition status.Declaration, reported []*refuse
 	if others := len(reported) - len(facts); others > 0 {
 		facts = append(facts, fmt.Sprintf("So do %d more.", others))
 	}
-	cs.health.Raise(condition, strings.Join(facts, " ")+cause+" Shippers drop the refused logs.", reported[0].remedy())
+	cs.health.Raise(condition, strings.Join(facts, " ")+cause+" Shippers drop the refused logs.", remedyFor(reported))
+}
+
+// sortByTurn puts the oldest client of each address first, then the second oldest, and so on. So one
+// address can't take all named places.
+func sortByTurn(clients []*refusedClient) {
+	slices.SortFunc(clients, func(a, b *refusedClient) int {
+		return cmp.Or(a.first.Compare(b.first), a.address.Compare(b.address), cmp.Compare(a.token.Hash, b.token.Hash))
+	})
+	taken := map[netip.Addr]int{}
+	turns := map[*refusedClient]int{}
+	for _, c := range clients {
+		turns[c] = taken[c.address]
+		taken[c.address]++
+	}
+	slices.SortStableFunc(clients, func(a, b *refusedClient) int { return cmp.Compare(turns[a], turns[b]) })
 }
 
 func (c *refusedClient) describe() string {
@@ -218,9 +253,16 @@ func (c *refusedClient) describe() string {
 	return fmt.Sprintf("%s at %s keeps sending logs with a token %s.", who, c.address, reason)
 }
 
-func (c *refusedClient) remedy() string {
-	command := "testudo senders add " + cmp.Or(c.token.Name, "NAME")
-	if c.token.HasSuccessor {
+// remedyFor returns the remedy for the first client. It names no sender if unknown tokens have several
+// names, because a stranger may have chosen the first.
+func remedyFor(reported []*refusedClient) string {
+	token := reported[0].token
+	hasOtherName := func(c *refusedClient) bool { return c.token.Name != token.Name }
+	if token.isUnknown() && slices.ContainsFunc(reported, hasOtherName) {
+		token = EndedToken{}
+	}
+	command := "testudo senders add " + cmp.Or(token.Name, "NAME")
+	if token.HasSuccessor {
 		command += " --renew"
 	}
 	return "If the shipper is yours, give it a valid token, and send the refused logs again; '" + command +

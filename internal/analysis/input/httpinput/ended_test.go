@@ -84,7 +84,7 @@ func TestEndedToken_IsReportedUntilItsSenderSucceedsOrStops(t *testing.T) {
 		s.want(0)
 		s.endedTokens.mu.Lock()
 		defer s.endedTokens.mu.Unlock()
-		if n := len(s.endedTokens.all); n > 0 {
+		if n := len(s.endedTokens.all) + len(s.endedTokens.byAddress); n > 0 {
 			t.Errorf("%d refused clients stay", n)
 		}
 	})
@@ -110,5 +110,16 @@ func TestEndedToken_StrangersHideNoSender(t *testing.T) {
 		if n := len(s.endedTokens.all); n > maxRefusedClients {
 			t.Errorf("got %d refused clients", n)
 		}
+	})
+}
+
+func TestEndedToken_AddressesTakeTurns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newShippers(t)
+		for i := range maxNamed {
+			s.send(fmt.Sprint("unknown-forged", i), "192.0.2.9", minTries, minTrying)
+		}
+		s.send("unknown-billing", "192.0.2.2", minTries, minTrying)
+		s.want(1, "Sender billing at 192.0.2.2", "'testudo senders add NAME'")
 	})
 }

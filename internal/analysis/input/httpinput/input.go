@@ -73,7 +73,7 @@ func New(cfg Config) *Input {
 		cfg:         cfg,
 		maxMemory:   max(gctune.Fit[int64](4*maxBody), 2*maxBody),
 		tally:       tally{counts: map[string]Counts{}, warning: status.Losses{Health: cfg.Health, Condition: batchRefused}},
-		endedTokens: refusedClients{health: cfg.Health, all: map[clientKey]*refusedClient{}},
+		endedTokens: newRefusedClients(cfg.Health),
 	}
 }
 
