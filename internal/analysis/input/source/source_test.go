@@ -189,3 +189,20 @@ func TestTable_DatedFileTakesOnePlace(t *testing.T) {
 		t.Error("new rules aren't credited with the latest lines")
 	}
 }
+
+func TestTable_KeepsSourcesWhenTheClockGoesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const overAWeek = keepIdle*time.Second + time.Hour
+		table := NewTable("n1", 1)
+		e := parse(t, "1:/app.log:line")
+		e.Received = e.Received.Add(overAWeek)
+		table.Shard(0).Count(e, true)
+		if rows := table.Rows("", 1); len(rows) != 1 || !rows[0].Last.Equal(time.Now()) {
+			t.Errorf("got %+v", rows)
+		}
+		time.Sleep(overAWeek)
+		if rows := table.Rows("", 1); len(rows) > 0 {
+			t.Errorf("a week later, got %+v", rows)
+		}
+	})
+}

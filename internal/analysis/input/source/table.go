@@ -168,8 +168,10 @@ func (s *Shard) sweep(now int64) {
 	t := s.table
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	present := max(now, time.Now().Unix()) // now may be the time of an event that has waited
 	for _, n := range s.byID {
-		idle := max(now-n.last, n.last-now) // n.last is in the future if the clock was ahead
+		n.last = min(n.last, present) // the clock may have gone back
+		idle := now - n.last
 		sender := n.Sender()
 		isCrowded := t.full[sender] != 0 || t.full[Sender{Class: sender.Class}] != 0
 		if idle > keepIdle || isCrowded && idle > keepCrowded {
