@@ -146,6 +146,7 @@ func TestGuard_PassesOnAPanic(t *testing.T) {
 func TestGate_WritesOnlyAfterAPause(t *testing.T) {
 	var g Gate
 	writes := 0
+	g.passed.Store(time.Now().Add(-2 * trustTime)) // the zero value is the start of the process
 	g.Pass(func() { writes++ })
 	g.passed.Store(time.Now().Add(time.Hour)) // as if no time passed
 	g.Pass(func() { writes++ })
