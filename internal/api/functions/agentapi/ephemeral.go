@@ -47,10 +47,31 @@ func (x *Changes) setEphemeral(ctx context.Context, c *dapi.Call, a ephemeralArg
 	if _, isEmbedded := x.cfg.Reader.cfg.Database.(Embedded); !isEmbedded {
 		return nil, errcode.New(errcode.NotEphemeral, "the master leaves the agent database to wazuh-db")
 	}
+	if err := x.checkMayDeleteMembers(ctx, c, a.Group); err != nil {
+		return nil, err
+	}
 	if err := x.setExpiry(ctx, c, a.Group, expiry); err != nil {
 		return nil, err
 	}
 	return result.Message("Group '" + a.Group + "' is ephemeral.")
+}
+
+// checkMayDeleteMembers fails unless the user may remove each present member of a group. The error
+// names no agent, because the user may not be allowed to read the members.
+func (x *Changes) checkMayDeleteMembers(ctx context.Context, c *dapi.Call, group string) error {
+	membersOf := func(name string) ([]string, error) { return x.cfg.Reader.members(ctx, name) }
+	members, err := membersOf(group)
+	if err != nil || len(members) == 0 {
+		return err
+	}
+	verdict, err := c.Permissions.Filter(rbac.Query{Action: deleteAgent, Type: agentID, Named: members, Members: membersOf})
+	if err != nil {
+		return err
+	}
+	if len(verdict.Denied) > 0 {
+		return rbac.Denied(agentID)
+	}
+	return nil
 }
 
 // unsetEphemeral implements unset_ephemeral.

@@ -266,3 +266,18 @@ func TestGroups_Concurrent(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestSetEphemeral_ChecksEachMember(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	w.setGroups(5, "web")
+	w.setGroups(6, "db")
+	denying := func(id string) apiCall {
+		return apiCall{
+			function:    "testudo.groups.set_ephemeral",
+			args:        `{"group_id": "web", "remove_after": "1h"}`,
+			permissions: `{"rbac_mode": "black", "agent:delete": {"agent:id:` + id + `": "deny"}}`,
+		}
+	}
+	w.expect(denying("005"), "Error 4000 - Permission denied: Resource type: agent:id")
+	w.expect(denying("006"), `{"message":"Group 'web' is ephemeral."}`)
+}
