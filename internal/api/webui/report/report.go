@@ -157,14 +157,20 @@ type collector struct {
 	hidesNodes bool            // the user may not read agent 000
 }
 
+// lacksMembers reports whether the scope surely has no agent. Removed agents count by their alerts, so
+// only a complete search rules them out.
+func (c *collector) lacksMembers() bool {
+	isComplete := c.Alerts.Failure == "" && len(c.Alerts.Gaps) == 0
+	return c.members != nil && c.Agents == 0 && isComplete && c.Alerts.All == 0
+}
+
 // Collect waits for all answers. A question that fails becomes the Failure of its section, so the
 // error is ErrNoMembers or that of ctx.
 func Collect(ctx context.Context, cluster Cluster, scope Scope) (*Report, error) {
 	c := &collector{Report: &Report{Scope: scope}, ask: cluster}
 	c.addAgents(ctx)
 	c.addAlerts(ctx)
-	hasMembers := c.members == nil || c.Agents > 0 || c.Alerts.All > 0 // removed agents count by their alerts
-	if c.Group != "" && !hasMembers {
+	if c.Group != "" && c.lacksMembers() {
 		return nil, cmp.Or(ctx.Err(), ErrNoMembers)
 	}
 	c.addCompliance(ctx)
