@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/retentiondelay"
+	"testudo/internal/installation/trustedtime"
 	"testudo/internal/ops/agentadmin"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/localnode"
@@ -101,8 +102,9 @@ func RefusalStatus(err error) int {
 // homeStore returns a store that reads the files of a home. It writes nothing.
 func homeStore(dir string, cfg *config.Config, bucket *alertsearch.Bucket) *alertsearch.Store {
 	agents := &homeAgents{dir: dir}
+	clock, _ := trustedtime.Load(dir) // like a node, search without the history if its file is unusable
 	return alertsearch.NewStore(alertsearch.StoreConfig{
-		Home: dir, Node: cfg.Cluster.NodeName, Bucket: bucket,
+		Home: dir, Node: cfg.Cluster.NodeName, Bucket: bucket, Clock: clock,
 		Agents: agents, Removed: agents, IsFormer: agents.isFormer,
 		GroupNames: func() ([]string, error) { return agentadmin.GroupNames(dir), nil },
 		IsOff: func(archives bool) bool {
