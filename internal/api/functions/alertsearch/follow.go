@@ -19,6 +19,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/platform/blockgzip"
+	"testudo/internal/platform/distinct"
 )
 
 const (
@@ -34,6 +35,7 @@ type followCursor struct {
 	Nodes map[string]followPlace `json:"n"`
 	Away  map[string]time.Time   `json:"a,omitempty"` // since when each failing node hasn't answered
 	Asked time.Time              `json:"t,omitzero"`  // when the nodes were last asked
+	Left  []string               `json:"l,omitempty"` // the nodes whose losses departed has returned
 
 	HasFormers   bool `json:"f,omitempty"` // an earlier Feed had formersNote
 	HasForgotten bool `json:"g,omitempty"` // an earlier Feed had forgottenNote
@@ -59,6 +61,25 @@ func (c *followCursor) missed(losses []Loss, gaps []Gap) []Loss {
 		}
 		return since.IsZero() || l.Until.Before(since)
 	})
+}
+
+// departed returns the losses of the nodes that have a place but have left the roster, once for each
+// departure. Their times don't matter: a node may have written old alerts just before it left.
+func (c *followCursor) departed(known roster) (losses []Loss) {
+	isFormer := func(name string) bool {
+		_, hasPlace := c.Nodes[name]
+		return hasPlace && !slices.ContainsFunc(known.Nodes, func(n Node) bool { return n.Name == name })
+	}
+	c.Left = slices.DeleteFunc(c.Left, func(name string) bool { return !isFormer(name) })
+	for _, l := range known.Losses {
+		if l.Cause == Left && isFormer(l.Node) && !slices.Contains(c.Left, l.Node) {
+			losses = append(losses, l)
+		}
+	}
+	for _, l := range losses {
+		c.Left = distinct.Append(c.Left, l.Node)
+	}
+	return losses
 }
 
 // dropFormer forgets the places of the nodes that aren't listed, once there are too many.
@@ -135,9 +156,11 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 			places.Nodes[n.Name] = feed.add(n.Name, places.Nodes[n.Name], &replies[i])
 		}
 	}
+	var departed []Loss
 	if unknown != nil {
 		feed.Gaps = append(feed.Gaps, Gap{Reason: unknown.Error()})
 	} else {
+		departed = places.departed(known)
 		places.dropFormer(nodes)
 	}
 
@@ -147,6 +170,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 		known.Losses = missed
 	}
 	losses := lossesIn(known.Losses, q.Text, places.Start, time.Time{})
+	losses = distinct.Append(losses, lossesIn(departed, q.Text, time.Time{}, time.Time{})...)
 	gaps, notes := describeLosses(losses, howToAccept)
 	feed.Gaps = append(feed.Gaps, gaps...)
 	feed.Notes = notes

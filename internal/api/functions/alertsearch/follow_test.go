@@ -99,3 +99,19 @@ func TestFollow_FileOfAFutureDay(t *testing.T) {
 	n.raise(today, testAlert{name: "new"})
 	f.expect("new")
 }
+
+func TestFollow_ReportsALeavingNodeWithOldAlertsOnce(t *testing.T) {
+	w := newWorld(t, "master", "w")
+	f := tail{w: w}
+	poll := func(want ...string) {
+		t.Helper()
+		w.Cluster = NewCluster(w.cfg) // without the cached roster
+		wantGaps(t, &Result{Gaps: f.expect("")}, want...)
+	}
+	poll()
+	w.nodes = w.nodes[:1]
+	poll() // the master records the loss a moment later
+	w.losses = []Loss{{Node: "w", Until: hoursAgo(1), Cause: Left}}
+	poll("w: It has left")
+	poll()
+}
