@@ -91,7 +91,8 @@ func (m *Master) savedOf(node string, l loss) int64 {
 
 // mayExpire reports whether a loss ends with the nodes' retention. Searches of a bucket reach back further.
 func (m *Master) mayExpire(node string, l loss) bool {
-	return m.cfg.Bucket.Reader() == nil || m.savedOf(node, l) >= l.Until
+	isInOverview := time.Since(timeOf(l.Until)) >= overviewTime
+	return m.cfg.Bucket.Reader() == nil || m.savedOf(node, l) >= l.Until && isInOverview
 }
 
 // accepted returns a loss after an operator has accepted the part that the bucket lacks.

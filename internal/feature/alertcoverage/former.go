@@ -12,9 +12,10 @@ import (
 
 const (
 	// The master keeps the newest keptUploaded of the fully uploaded losses. It drops an older loss after
-	// overviewTime, because by then the bucket's overview leads searches to its alerts.
+	// overviewTime. By then the bucket's overview leads searches to its alerts, even on a standby that was
+	// down overnight.
 	keptUploaded = 64
-	overviewTime = 2 * time.Hour
+	overviewTime = 48 * time.Hour
 
 	// Beyond maxFormer nodes that have left, or maxFormerPeriods of their lost periods, the oldest are
 	// joined under the name otherNodes.

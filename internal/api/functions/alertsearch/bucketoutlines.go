@@ -15,7 +15,7 @@ import (
 const (
 	// maxUnwatched is the least time for which the master remembers a node that has left. After a longer time
 	// without NoteNodes, any node may have come back and left again unnoticed.
-	maxUnwatched = time.Hour
+	maxUnwatched = 36 * time.Hour
 	// saveTime is the longest time between two saves, so that a crash costs little of maxUnwatched.
 	saveTime = 15 * time.Minute
 
@@ -93,10 +93,12 @@ func (all *outlines) setNoted(node string, value int64) {
 	all.set(&next)
 }
 
-// makeStaleIfUnwatched makes all outlines stale if the last NoteNodes is more than maxUnwatched ago.
+// makeStaleIfUnwatched makes all outlines stale if the last NoteNodes is more than maxUnwatched ago, or in the future.
 // It needs all.mu.
 func (all *outlines) makeStaleIfUnwatched(now time.Time) (isStale bool) {
-	if now.Sub(time.UnixMilli(all.watched)).Abs() <= maxUnwatched {
+	unwatched := now.Sub(time.UnixMilli(all.watched))
+	isSetBack := unwatched < -time.Hour
+	if unwatched <= maxUnwatched && !isSetBack {
 		return false
 	}
 	all.watched = now.UnixMilli()
