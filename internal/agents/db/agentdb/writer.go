@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"runtime/debug"
 	"time"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/groupcommit"
+	"testudo/internal/platform/openfile"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -146,6 +149,7 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 		}
 		return err
 	}, func(*sqlitedb.Conn) {
+		s.syncFirstConnections(t, level)
 		s.journal.publish(&t.journal)
 		s.publish(t)
 	})
@@ -178,6 +182,21 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 	}
 	finishAll(batch[:ran])
 	return batch[ran:]
+}
+
+// syncFirstConnections syncs a committed transaction in which an agent has first connected. After a power
+// cut, a master would otherwise call the agent never connected until its node reports again.
+func (s *Store) syncFirstConnections(t *tx, level sqlitedb.Synchronous) {
+	if level == sqlitedb.SyncFull || !s.master.Load() {
+		return
+	}
+	for id, i := range t.changed {
+		before, _ := s.roster.get(id)
+		if i >= 0 && before.status == agent.NeverConnected && t.records[i].status != agent.NeverConnected {
+			_ = openfile.Sync(os.OpenFile, s.o.Path+"-wal") // without that log, the commit has synced; other failures cost only the state
+			return
+		}
+	}
 }
 
 // recordMetrics records a transaction's duration and results, and the length of the
