@@ -67,7 +67,7 @@ func IsOfDay(name string) bool {
 // NeedsText reports whether Plan needs the content of a backup's file.
 func NeedsText(name string) bool {
 	p, ok := parse(name)
-	return ok && p.suffix == ".sum" || forward.IsPosition(name)
+	return ok && p.suffix == ".sum" || forward.IsPosition(name) || forward.IsOrder(name)
 }
 
 // Backup describes the source of a restore. With the zero value, a Merge takes in only the files
@@ -99,6 +99,7 @@ type Merge struct {
 	taken     map[string]bool
 	aside     []string
 	positions map[string][]byte
+	orders    map[string][]byte
 	arrivals  []forward.Arrival
 	hasStaged bool
 }
@@ -107,7 +108,7 @@ type Merge struct {
 func Plan(home confine.Dir, b Backup) (*Merge, error) {
 	m := &Merge{
 		Needed: map[string]int64{}, home: home, backup: b,
-		days: map[dayKey]*day{}, taken: map[string]bool{}, positions: map[string][]byte{},
+		days: map[dayKey]*day{}, taken: map[string]bool{}, positions: map[string][]byte{}, orders: map[string][]byte{},
 	}
 	if err := m.listHome(); err != nil {
 		return nil, err
@@ -174,6 +175,9 @@ func (m *Merge) addArchived(name string) {
 	switch {
 	case forward.IsPosition(name):
 		m.positions[name] = text
+	case forward.IsOrder(name): // the caller restores it
+		m.orders[name] = text
+		return
 	case !ok:
 		return
 	case p.suffix == ".sum" && p.isAside:
@@ -267,7 +271,7 @@ func (m *Merge) Prepare(ctx context.Context) error {
 			return fmt.Errorf("merge %s: %w", d.path(0), err)
 		}
 	}
-	restore := forward.Restore{Home: m.home, IsSameDisk: m.backup.IsSameDisk, Archived: m.positions, Arrivals: m.arrivals}
+	restore := forward.Restore{Home: m.home, IsSameDisk: m.backup.IsSameDisk, Archived: m.positions, Orders: m.orders, Arrivals: m.arrivals}
 	positions, err := restore.Positions()
 	if err != nil {
 		return err

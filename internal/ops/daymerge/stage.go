@@ -4,10 +4,14 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/atomicfile"
@@ -42,6 +46,9 @@ func (m *Merge) stage(name string, content io.Reader) error {
 
 // Commit puts the prepared files in place. If it is interrupted, Finish completes it.
 func (m *Merge) Commit() error {
+	if err := m.removeLinks(); err != nil {
+		return err
+	}
 	if m.hasStaged {
 		if err := m.write(commitMark, strings.NewReader("")); err != nil {
 			return err
@@ -56,6 +63,36 @@ func (m *Merge) Commit() error {
 		}
 	}
 	return nil
+}
+
+// removeLinks deletes links such as alerts.json if files are added. An added file may sort after the linked
+// one. Without a link, the analysis continues after the last file, so destinations never get ahead of it.
+func (m *Merge) removeLinks() error {
+	if !slices.ContainsFunc(m.arrivals, func(a forward.Arrival) bool { return a.Kind == forward.Added }) {
+		return nil
+	}
+	for _, s := range allSeries {
+		if err := removeLink(m.home, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// removeLink keeps a file that no day's file shares.
+func removeLink(home confine.Dir, s dayfile.Series) error {
+	link, err := home.Lstat(s.Current)
+	if err != nil {
+		return nil //nolint:nilerr // the analysis reports a link that it can't replace
+	}
+	isLinked := func(id dayfile.ID) bool {
+		info, err := home.Lstat(path.Join(s.Dir, s.Name(id)))
+		return err == nil && os.SameFile(link, info)
+	}
+	if !slices.ContainsFunc(s.Files(filepath.Join(home.Name(), s.Dir)), isLinked) {
+		return nil
+	}
+	return home.Remove(s.Current)
 }
 
 // Finish completes a Commit that has begun, and deletes all other temporary files of merges. The

@@ -21,6 +21,9 @@ func (w *Writer) openDay(f *file, now time.Time) error {
 		return err
 	}
 	previous := linkedFile(f, dir, files)
+	if previous == (dayfile.ID{}) && len(files) > 0 { // as after a restore; readers then go on to the last file
+		previous = slices.MaxFunc(files, order.Compare)
+	}
 	isSigned := exists(w.path(f, now, 0) + ".sum")
 
 	next := w.idOf(now, 0)

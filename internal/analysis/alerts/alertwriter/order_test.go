@@ -27,6 +27,9 @@ func TestWriter_RecordsTheOrderOfItsFiles(t *testing.T) {
 			now := evening.AddDate(0, 0, days)
 			if rapid.Bool().Draw(r, "restarts") {
 				closeWriter(t, w)
+				if rapid.Bool().Draw(r, "loses its link") {
+					check.Must(t, os.Remove(filepath.Join(dir, "alerts", "alerts.json")))
+				}
 				w = open(t, o, now)
 			}
 			w.Rotate(now)

@@ -102,6 +102,9 @@ func (s Source) series() dayfile.Series {
 // dir returns the path below the home of the directory with the source's files.
 func (s Source) dir() string { return s.series().Dir }
 
+// orderPath returns the path below the home of the file with the source's dayfile.Order.
+func (s Source) orderPath() string { return s.dir() + "/" + s.series().OrderFile().Name }
+
 // hasFile reports whether a name below s.dir is that of one of the source's uncompressed day files.
 func (s Source) hasFile(name string) bool {
 	_, suffix, ok := s.series().Parse(name)

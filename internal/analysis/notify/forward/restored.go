@@ -85,7 +85,28 @@ type Restore struct {
 	Home       confine.Dir
 	IsSameDisk bool              // the home's positions continue the backup's
 	Archived   map[string][]byte // the backup's files for which IsPosition is true
+	Orders     map[string][]byte // the backup's files for which IsOrder is true
 	Arrivals   []Arrival
+}
+
+// IsOrder reports whether a path in the home holds the dayfile.Order of files that destinations read.
+func IsOrder(name string) bool {
+	return slices.ContainsFunc([]Source{JSON, Text, Archives}, func(s Source) bool { return name == s.orderPath() })
+}
+
+// restoreOrders holds the orders of a source's files. Each position is valid only in its own one.
+type restoreOrders struct {
+	own, archived fileOrder
+	final         fileOrder // after the restore: the home keeps its own order, if it has one
+}
+
+func (r Restore) ordersOf(source Source, own fileOrder) restoreOrders {
+	archived, _ := statefile.Decode(source.series().OrderFile(), r.Orders[source.orderPath()]) // without it, the IDs give the order
+	orders := restoreOrders{own: own, archived: fileOrder{archived}, final: own}
+	if _, err := r.Home.Stat(source.orderPath()); err != nil {
+		orders.final = orders.archived
+	}
+	return orders
 }
 
 // IsPosition reports whether a path in the home is that of a destination's position.
@@ -172,6 +193,10 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	base := cmp.Or(own, archived)
 	offsets := map[string]int64{}
 	names, order, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
+	orders := r.ordersOf(source, order)
+	if own == nil {
+		order = orders.archived
+	}
 	for _, name := range names {
 		offsets[name] = base.reached(name, order)
 		if own == nil && dayfile.IDOf(name).Day == dayfile.IDOf(base.File).Day {
@@ -182,7 +207,7 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	isChanged := false
 	for _, a := range r.Arrivals {
 		if source.hasFile(a.File) && (own == nil || a.Kind != Present) {
-			offsets[a.File] = r.reachedIn(a, base.File, order, own, archived)
+			offsets[a.File] = r.reachedIn(a, base.File, orders, own, archived)
 			isChanged = true
 		}
 	}
@@ -192,7 +217,7 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	if own != nil && archived != nil && !r.IsSameDisk {
 		own.Lost.inherit(archived.Lost)
 	}
-	return withOffsets(*base, offsets, order)
+	return withOffsets(*base, offsets, orders.final)
 }
 
 // isReplaced reports whether a position refers to an earlier file of its name. The node may have
@@ -207,18 +232,18 @@ func (r Restore) isReplaced(source Source, at position) bool {
 }
 
 // reachedIn returns how much of an arriving file a destination has got. current is the file of its position.
-func (r Restore) reachedIn(a Arrival, current string, order fileOrder, own, archived *state) int64 {
+func (r Restore) reachedIn(a Arrival, current string, orders restoreOrders, own, archived *state) int64 {
 	offset := a.Size // the records are older than the destination
 	if archived != nil && a.From != "" {
-		if before := archived.reached(a.From, order); before != endOffset {
+		if before := archived.reached(a.From, orders.archived); before != endOffset {
 			offset = min(max(before-a.Omitted, 0), a.Size)
 		}
 	}
 	switch {
 	case own != nil && a.Kind == Repaired:
-		return max(offset, own.reached(a.File, order))
+		return max(offset, own.reached(a.File, orders.own))
 	case own != nil && a.File == a.From && (r.IsSameDisk || a.File == current):
-		offset = max(offset, min(own.reached(a.File, order), a.Size))
+		offset = max(offset, min(own.reached(a.File, orders.own), a.Size))
 	}
 	if offset == a.Size && a.Kind == Added && dayfile.IDOf(a.File).Day < dayfile.IDOf(current).Day {
 		return endOffset // the analysis won't append to it

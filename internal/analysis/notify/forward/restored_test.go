@@ -1,10 +1,12 @@
 package forward
 
 import (
+	"encoding/json"
 	"os"
 	"testing"
 	"time"
 
+	"testudo/internal/analysis/dayfile"
 	"testudo/internal/testkit/check"
 )
 
@@ -53,6 +55,24 @@ func TestRestore_DeliversBothBacklogsOnce(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The backup's clock was once ahead, so its position comes after a file with a later date.
+func TestRestore_ReadsThePositionInTheBackupsOrder(t *testing.T) {
+	const own, ahead, last = "2000/Jan/ossec-alerts-01.json", "2001/Jan/ossec-alerts-01.json", "2000/Jan/ossec-alerts-01-001.json"
+	order := dayfile.Order{Version: 1, Moved: []dayfile.Move{{File: dayfile.IDOf(ahead), Before: dayfile.IDOf(last)}}}
+	text, err := json.Marshal(order)
+	check.Must(t, err)
+	inVirtualTime(t, func(s *testHome) {
+		restore := Restore{Home: s.home, Orders: map[string][]byte{JSON.orderPath(): text}, Arrivals: []Arrival{
+			{Kind: Added, File: last, From: last, Size: 20},
+			{Kind: Added, File: ahead, From: ahead, Size: 30},
+		}}
+		got := restore.join(JSON, &state{position: position{File: own, Offset: 0}}, &state{position: position{File: last, Offset: 10}})
+		if got.File != own || got.Delivered.of(ahead) != 30 || got.Delivered.of(last) != 10 {
+			s.t.Errorf("got %+v and %+v", got.position, got.Delivered)
+		}
+	})
 }
 
 // The backup's position is old, and has another path because the destination's settings have changed.
