@@ -133,12 +133,17 @@ func (h *truthHost) followSetup() {
 
 func (h *truthHost) writeDuringSteps(ctx context.Context) {
 	for ctx.Err() == nil {
+		pause := 100 * time.Millisecond
 		h.w.record(func() {
-			if h.w.isInStep.Load() && !h.stay.isOver {
-				h.writeLine()
+			if !h.w.isInStep.Load() || h.stay.isOver {
+				return
+			}
+			h.writeLine()
+			if h.stay.at.isHung { // the node's deadline for its disk doesn't run faster
+				pause = time.Second
 			}
 		})
-		lifecycle.Sleep(ctx, 100*time.Millisecond)
+		lifecycle.Sleep(ctx, pause)
 	}
 }
 
