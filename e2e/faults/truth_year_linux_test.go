@@ -118,10 +118,9 @@ func (w *truth) logGrowth(number int) {
 	for _, metric := range []string{"go_gc_heap_live_bytes", "process_resident_memory_bytes"} {
 		figures = append(figures, fmt.Sprintf("%s %.1f MiB,", metric, e2e.Metric(w.t.Context(), master.Node, metric)/(1<<20)))
 	}
-	snapshots, _ := filepath.Glob(filepath.Join(master.Home, layout.MastersDir, "*", "snapshot")) // the pattern is valid
-	for _, name := range snapshots {
-		bytes, _ := sizeOf(name)
-		figures = append(figures, fmt.Sprintf("the ledger's last snapshot %d KiB,", bytes>>10))
+	for _, table := range []string{"identity", "holdings", "outages", "removed"} { // those that grow with churn
+		bytes, _ := sizeOf(filepath.Join(master.Home, layout.DatabaseDir, "testudo-"+table+".json"))
+		figures = append(figures, fmt.Sprintf("%s %d KiB,", table, bytes>>10))
 	}
 	for _, dir := range []string{layout.MastersDir, "queue", "etc", "var", "logs"} {
 		bytes, files := sizeOf(filepath.Join(master.Home, dir))

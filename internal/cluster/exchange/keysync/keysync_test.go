@@ -145,6 +145,16 @@ func TestExchange_SendsEdits(t *testing.T) {
 	})
 }
 
+func TestExchange_ANewWorkerReplaysNoHistory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPair(t, "", "")
+		p.master.add(1, 2)
+		p.master.remove(1)
+		p.connect()
+		p.wantEqual(Repair{First: true})
+	})
+}
+
 func TestExchange_ContinuesAfterAnAbsenceAndAtAnotherMaster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPair(t, keyLines(1, 100), keyLines(1, 100))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -196,6 +197,9 @@ func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 	if r.err != nil {
 		return false, r.err
 	}
+	if c.cfg.Table.Text().Summary().Live == 0 && slices.ContainsFunc(edits, removesKeys) {
+		return true, c.repair(ctx) // a copy is cheaper than the keys' whole history, and admits no removed agent
+	}
 	if len(edits) > 0 {
 		err = c.cfg.Table.Apply(checksum, edits)
 	}
@@ -209,6 +213,8 @@ func (c *workerSession) follow(ctx context.Context) (changed bool, err error) {
 	c.settle(now)
 	return len(edits) > 0, nil
 }
+
+func removesKeys(e keytable.Edit) bool { return len(e.Wipe) > 0 }
 
 // ask sends cmdFollow. It gives up and returns nil if edited is closed, so that another program's
 // change of the file is undone at once.
