@@ -31,7 +31,7 @@ const (
 	OpInviteEphemeral = "invite-ephemeral"
 )
 
-// Unlimited, as an invitation's number of uses, admits any number of ephemeral workers.
+// Unlimited is the number of uses of an invitation that admits any number of ephemeral workers.
 const Unlimited = 1_000_000_000
 
 // Request is an operator's command.
