@@ -9,6 +9,7 @@ package daily
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"sync"
 	"time"
@@ -195,6 +196,7 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 	var (
 		done, retryAt time.Time
 		failing       logging.Recurring
+		wasMissing    bool // the last round has missed a file
 	)
 	interval := checkInterval
 	isLimited := j.freesSpace && w.Retention.MaxSize.IsSet()
@@ -214,8 +216,11 @@ func (w *worker) repeat(ctx context.Context, j *job) {
 
 		done, retryAt = time.Time{}, time.Time{}
 		round := func(ctx context.Context) error { return j.round(w, ctx, today) }
-		switch err := w.roundLock.take(ctx, round); {
-		case errors.Is(err, context.Canceled):
+		err := w.roundLock.take(ctx, round)
+		hasJustVanished := errors.Is(err, fs.ErrNotExist) && !wasMissing // the analysis deletes an empty file when it rotates
+		wasMissing = errors.Is(err, fs.ErrNotExist)
+		switch {
+		case errors.Is(err, context.Canceled), hasJustVanished:
 			continue
 		case err == nil:
 			done = today
