@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/platform/fileowner"
+	"testudo/internal/platform/lifecycle"
 )
 
 // ErrInUse is returned by Open if another process uses the file. SQLite's locks don't
@@ -71,7 +72,13 @@ func inUse(ctx context.Context, path string) error {
 		conn.Close()
 		return fmt.Errorf("%s, served on %s: %w", path, socket, ErrInUse)
 	}
-	if who := openedBy(ctx, path); who != "" {
+	who := openedBy(ctx, path)
+	for who != "" && lifecycle.Sleep(ctx, probeTime/20) { // commands such as status read the file for a moment
+		if again := openedBy(ctx, path); ctx.Err() == nil {
+			who = again
+		}
+	}
+	if who != "" {
 		return fmt.Errorf("%s, open in %s: %w", path, who, ErrInUse)
 	}
 	return nil

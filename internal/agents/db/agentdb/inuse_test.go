@@ -77,3 +77,15 @@ func TestClaim_OpenElsewhere(t *testing.T) {
 		t.Errorf("%v, want ErrInUse with the process", err)
 	}
 }
+
+func TestClaim_WaitsForABriefReader(t *testing.T) {
+	need.Linux.Require(t)
+	path := filepath.Join(t.TempDir(), "global.db")
+	f, err := os.Create(path)
+	check.Must(t, err)
+	defer f.Close()
+	reader := exec.CommandContext(t.Context(), "sleep", "0.1")
+	reader.Stdin = f
+	check.Must(t, reader.Start())
+	check.Must(t, claimed(t, path)(), reader.Wait())
+}
