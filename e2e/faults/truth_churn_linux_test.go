@@ -125,6 +125,14 @@ func (w *truth) scaleOut() {
 	w.outdateMasterBackup()
 }
 
+// joinEphemeral lets a worker join with the autoscaler's token, if there is one, or else with its own.
+func (w *truth) joinEphemeral(m *machine) error {
+	if w.autoscalerToken != "" {
+		return m.JoinWith(w.t.Context(), w.autoscalerToken)
+	}
+	return m.Join(w.t.Context(), w.master().Node, "--ephemeral")
+}
+
 // startEphemeralWorker starts a worker that isn't among the model's machines. stop also deletes its home.
 func (w *truth) startEphemeralWorker(name string) (m *machine, stop func() error) {
 	n, release, err := w.fleet.NewWorker(name)
@@ -132,7 +140,7 @@ func (w *truth) startEphemeralWorker(name string) (m *machine, stop func() error
 	m = &machine{Node: n}
 	w.shareClock(m)
 	check.Within(w.t, settleTime, func() string { // the master may change
-		if err := m.Join(w.t.Context(), w.master().Node, "--ephemeral"); err != nil {
+		if err := w.joinEphemeral(m); err != nil {
 			return err.Error()
 		}
 		return ""

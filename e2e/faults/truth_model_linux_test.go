@@ -38,24 +38,25 @@ const (
 
 // truth is a cluster with its agents, and the model of what has happened to them.
 type truth struct {
-	t         *testing.T
-	fleet     *localcluster.Cluster
-	dir       string // holds the homes
-	shape     string
-	isElected bool
-	isProxied bool
-	machines  []*machine
-	hosts     []*truthHost
-	visitors  []truthVisitor
-	bursts    []string // the names of the ephemeral agents
-	since     string   // the start of every search
-	excused   []string // conditions that may outlast all faults
-	story     []string // the steps so far
-	rule      int      // the version of the cluster's rule
-	ruleEdits int      // the highest version so far; a restore can lower rule
-	isHealed  bool
-	hasLied   bool // see lie
-	hasLost   bool // a disk was lost
+	t               *testing.T
+	fleet           *localcluster.Cluster
+	dir             string // holds the homes
+	shape           string
+	isElected       bool
+	isProxied       bool
+	machines        []*machine
+	hosts           []*truthHost
+	visitors        []truthVisitor
+	bursts          []string // the names of the ephemeral agents
+	autoscalerToken string   // empty unless all ephemeral workers share one invitation
+	since           string   // the start of every search
+	excused         []string // conditions that may outlast all faults
+	story           []string // the steps so far
+	rule            int      // the version of the cluster's rule
+	ruleEdits       int      // the highest version so far; a restore can lower rule
+	isHealed        bool
+	hasLied         bool // see lie
+	hasLost         bool // a disk was lost
 
 	passed          time.Duration // on all clocks, beyond the real time
 	outages, pauses int           // how often days have passed with the nodes ended, and with them running

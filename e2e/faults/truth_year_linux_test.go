@@ -43,6 +43,9 @@ func TestTruth_Year(t *testing.T) {
 		check.Must(t, err)
 	}
 	w := newTruth(t, "elected direct bucket clocks")
+	var err error
+	w.autoscalerToken, err = w.master().Run(t.Context(), "", "ctl", "invite", "--ephemeral", "--valid", "10000h")
+	check.Must(t, err)
 	for number := 1; number <= days; number++ {
 		w.serveBurst(number)
 		if number%10 == 0 || number == days { // each day's jump causes an election, which restarts the agents' time

@@ -123,7 +123,12 @@ func (n *Node) Join(ctx context.Context, master *Node, flags ...string) error {
 	if err != nil {
 		return err
 	}
-	_, err = n.Run(ctx, token, n.joinArguments()...)
+	return n.JoinWith(ctx, token)
+}
+
+// JoinWith is like Join, with the token of an existing invitation.
+func (n *Node) JoinWith(ctx context.Context, token string) error {
+	_, err := n.Run(ctx, token, n.joinArguments()...)
 	return err
 }
 
