@@ -1,6 +1,7 @@
 package alertsearch
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -113,7 +114,7 @@ func lossesIn(all []Loss, text string, since, until time.Time) []Loss {
 }
 
 func howToAccept(node string) string {
-	return " An operator can accept this with 'testudo alerts gaps accept " + terminal.EscapeArg(node) + "'."
+	return fmt.Sprintf(" An operator can accept this with 'testudo alerts gaps accept %s'.", terminal.EscapeArg(node))
 }
 
 // describeLosses returns a gap with the advice for each open loss, and a note for each accepted one.

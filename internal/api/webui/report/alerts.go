@@ -106,6 +106,7 @@ func (c *collector) addAlerts(ctx context.Context) {
 	if a == nil {
 		return
 	}
+	c.hasAllAlerts = len(a.Gaps) == 0
 	s.Totals = *a.Totals
 	_, s.Notes = c.splitNotes(a.Notes)
 	if a.Oldest.After(c.Since) {

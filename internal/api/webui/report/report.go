@@ -155,13 +155,14 @@ type collector struct {
 
 	members    map[string]bool // by ID; nil if the agents are unknown
 	hidesNodes bool            // the user may not read agent 000
+
+	hasAllAlerts bool // the search of the section Alerts was complete
 }
 
 // lacksMembers reports whether the scope surely has no agent. Removed agents count by their alerts, so
 // only a complete search rules them out.
 func (c *collector) lacksMembers() bool {
-	isComplete := c.Alerts.Failure == "" && len(c.Alerts.Gaps) == 0
-	return c.members != nil && c.Agents == 0 && isComplete && c.Alerts.All == 0
+	return c.members != nil && c.Agents == 0 && c.hasAllAlerts && c.Alerts.All == 0
 }
 
 // Collect waits for all answers. A question that fails becomes the Failure of its section, so the
