@@ -32,7 +32,7 @@ var truthStories = []string{
 	"elected proxied: roll-back-retention, silence 1, kill 4, transfer 2, refuse-alerts, change-rule, start 4, empty-settings, misplace-rule, partition 2, install 2, reconnect 2, stale-names 3",
 	"fixed direct bucket: flood-and-lose 3, join 3",
 	"fixed direct: restore-over 3, reuse-id 3, limit-size, back-up 2, restart 2, move 1, install 1, flip-check 1, drain 2, flip-check 1, lose-disk 2, restore 2, forget 3",
-	"elected proxied bucket clocks: start-ahead 3, clock-behind 4, change-zone 2, change-zone 2, block-inbound 1, reconnect 1, outage, scale-out, pass-days",
+	"elected proxied bucket clocks: start-ahead 3, clock-behind 4, clock-ahead 2, change-zone 2, change-zone 2, block-inbound 1, reconnect 1, outage, scale-out, pass-days",
 	"fixed direct disks: cut-power 2, clone 1, scale-down 3, burst 2, cut-power 1, hang-disk 3",
 }
 

@@ -190,9 +190,12 @@ func (r Restore) join(source Source, own, archived *state) *state {
 	if own != nil && r.isReplaced(source, own.position) {
 		own.position = position{File: own.File}
 	}
+	names, order, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
+	if own != nil && len(names) == 1 && order.compare(own.File, names[0]) > 0 {
+		own.position = position{File: names[0]} // as in reader.moveOn, if the node has stopped before that
+	}
 	base := cmp.Or(own, archived)
 	offsets := map[string]int64{}
-	names, order, _ := listFiles(filepath.Join(r.Home.Name(), source.dir()), source) // the reader reports unreadable directories
 	orders := r.ordersOf(source, order)
 	if own == nil {
 		order = orders.archived

@@ -75,6 +75,20 @@ func TestRestore_ReadsThePositionInTheBackupsOrder(t *testing.T) {
 	})
 }
 
+// All files were deleted, and the node has stopped before the destination noticed its new file.
+func TestRestore_DeliversANewFileBeforeAStalePosition(t *testing.T) {
+	const fresh, deleted = "2000/Jan/ossec-alerts-01.json", "2000/Jan/ossec-alerts-01-001.json"
+	inVirtualTime(t, func(s *testHome) {
+		s.alert("new")
+		restore := Restore{Home: s.home, IsSameDisk: true, Arrivals: []Arrival{{Kind: Added, File: deleted, From: deleted, Size: 20}}}
+		stale := position{File: deleted, Offset: 20}
+		got := restore.join(JSON, &state{position: stale}, &state{position: stale})
+		if got.File != fresh || got.Delivered.of(fresh) != 0 || got.Delivered.of(deleted) != 20 {
+			s.t.Errorf("got %+v and %+v", got.position, got.Delivered)
+		}
+	})
+}
+
 // The backup's position is old, and has another path because the destination's settings have changed.
 func TestRestore_KeepsTheNewerPosition(t *testing.T) {
 	inVirtualTime(t, func(s *testHome) {

@@ -190,7 +190,9 @@ func (j *job) countIn(ctx context.Context, m misdating) int64 {
 // to a second later, and events may have waited in the spool, so these files can hold any time.
 func (s *scan) addStepDays(clock *trustedtime.Clock) {
 	for _, t := range clock.StepTimes() {
-		s.stepDays = append(s.stepDays, dayfile.DayOf(t.Local()))
+		for _, zone := range []time.Duration{-12 * time.Hour, 0, 14 * time.Hour} { // the node's zone may have changed since
+			s.stepDays = append(s.stepDays, dayfile.DayOf(t.UTC().Add(zone)))
+		}
 	}
 	for _, id := range s.listing.Files {
 		if slices.Contains(s.stepDays, id.Day) && !slices.Contains(s.files, id) {
