@@ -73,6 +73,9 @@ func (d *Disk) CutPower() {
 	check.Eventually(d.t, "the disk is unmounted", func() bool { // a starting child may hold a copy of a descriptor
 		return unix.Unmount(d.dir, 0) == nil
 	})
+	// Another test's mount namespace may keep the dead file system alive, and mount would reuse it for the same file.
+	d.run("cp", "--sparse=always", d.image, d.image+".new")
+	check.Must(d.t, os.Rename(d.image+".new", d.image))
 	d.mount()
 }
 
