@@ -74,7 +74,8 @@ func inUse(ctx context.Context, path string) error {
 	}
 	who := openedBy(ctx, path)
 	for who != "" && lifecycle.Sleep(ctx, probeTime/20) { // commands such as status read the file for a moment
-		if again := openedBy(ctx, path); ctx.Err() == nil {
+		again := openedBy(ctx, path)
+		if ctx.Err() == nil { // otherwise the search was cut short
 			who = again
 		}
 	}
