@@ -148,7 +148,7 @@ func (w *truth) askOutages(m *machine) string {
 	if err != nil {
 		return w.judgeError(m, "a search", err)
 	}
-	least, most := w.outages, w.outages+w.pauses
+	least, most := w.outages, w.outages+2*w.pauses // a pause may depose a master that has just raised an alert
 	if w.hasLost || len(w.selectMachines((*machine).isPresent)) < len(w.machines) {
 		least = 0
 	}
@@ -159,7 +159,7 @@ func (w *truth) askOutages(m *machine) string {
 		}
 	}
 	if len(answer.alerts) < least || max(unsure, len(answer.alerts)-unsure) > most {
-		return fmt.Sprintf("%d to %d outages have raised the alerts %v", least, most, answer.alerts)
+		return fmt.Sprintf("%d to %d outages have raised %d alerts, %d of them unsure", least, most, len(answer.alerts), unsure)
 	}
 	if w.outages == 0 || !w.reachesMaster(m) {
 		return ""

@@ -349,6 +349,14 @@ func TestCluster_Failovers(t *testing.T) {
 		time.Sleep(time.Minute)
 		b.expect("1m0s-24h1m0s", "")
 	})
+	together(t, "silence the deposed master", func(a, b, c *node) {
+		killAll(a, b, c)
+		time.Sleep(day)
+		a.start().lead()
+		a.ledger.Elect()
+		time.Sleep(time.Minute)
+		a.expect("1m0s-24h1m0s?b?c", "")
+	})
 	together(t, "don't make an outage of one node's absence", func(a, b, c *node) {
 		killAll(b, c)
 		time.Sleep(20 * time.Minute)
