@@ -103,6 +103,14 @@ func (w *truth) advance(period time.Duration, move func(*clockshift.Clock, time.
 	for _, m := range w.machines {
 		move(m.clock, period)
 	}
+	w.record(func() { // an agent that reconnects sends a line even in a quiet cluster
+		for _, h := range w.hosts {
+			for _, line := range h.lines {
+				isUnderWay := line.stay != nil && w.collector.arrivalsOf(line) == 0
+				line.isTooOld = line.isTooOld || isUnderWay
+			}
+		}
+	})
 }
 
 // passDays lets two days pass on the running nodes, which have heard nothing in that time.

@@ -73,7 +73,7 @@ func (w *truth) refuseAlerts() {
 func (w *truth) askCollector(*machine) string {
 	return w.judgeHosts(func(h *truthHost) string {
 		for _, line := range h.lines {
-			isDue := line.isFound && !line.isLost && line.stay.at.isPresent() && strings.HasPrefix(line.text, "sold ")
+			isDue := line.isFound && !line.isLost && !line.isTooOld && line.stay.at.isPresent() && strings.HasPrefix(line.text, "sold ")
 			switch arrivals := w.collector.arrivalsOf(line); {
 			case isDue && arrivals == 0:
 				return fmt.Sprintf("has sent %q to %s, but the collector lacks it", line.text, line.stay.at.Name)

@@ -80,6 +80,7 @@ type logLine struct {
 	isLost  bool      // its alert went with a disk
 
 	isMisdated bool // its alert may have the time of a wrong clock
+	isTooOld   bool // days have passed before its delivery, so notifications.max_age may skip it
 	mayRepeat  bool // its node may have forgotten that it has delivered the alert
 }
 
