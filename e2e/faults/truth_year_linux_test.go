@@ -121,7 +121,7 @@ func (w *truth) logGrowth(number int) {
 	for _, metric := range []string{"go_gc_heap_live_bytes", "process_resident_memory_bytes"} {
 		figures = append(figures, fmt.Sprintf("%s %.1f MiB,", metric, e2e.Metric(w.t.Context(), master.Node, metric)/(1<<20)))
 	}
-	for _, table := range []string{"identity", "holdings", "outages", "removed"} { // those that grow with churn
+	for _, table := range []string{"identity", "holdings", "outages", "removed"} { // the tables that grow with churn
 		bytes, _ := sizeOf(filepath.Join(master.Home, layout.DatabaseDir, "testudo-"+table+".json"))
 		figures = append(figures, fmt.Sprintf("%s %d KiB,", table, bytes>>10))
 	}

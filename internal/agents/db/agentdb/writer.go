@@ -193,7 +193,7 @@ func (s *Store) syncFirstConnections(t *tx, level sqlitedb.Synchronous) {
 	for id, i := range t.changed {
 		before, _ := s.roster.get(id)
 		if i >= 0 && before.status == agent.NeverConnected && t.records[i].status != agent.NeverConnected {
-			_ = openfile.Sync(os.OpenFile, s.o.Path+"-wal") // without that log, the commit has synced; other failures cost only the state
+			_ = openfile.Sync(os.OpenFile, s.o.Path+"-wal") // best effort: the transaction is committed, and the node reports again
 			return
 		}
 	}

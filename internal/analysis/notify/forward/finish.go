@@ -17,7 +17,7 @@ type Unfinished struct {
 
 // Finish makes the destinations send their backlogs at once, whatever their delays and hourly limits.
 // The analysis must have written its last record before until. Finish returns the destinations that
-// aren't done; call it again with the same time until there are none.
+// still have a backlog. Repeat the call with the same time until the result is empty.
 func (p *Pool) Finish(until time.Time) (rest []Unfinished) {
 	all, retained := p.current()
 	for _, f := range all {
