@@ -190,13 +190,24 @@ func (s *Store) syncFirstConnections(t *tx, level sqlitedb.Synchronous) {
 	if level == sqlitedb.SyncFull || !s.master.Load() {
 		return
 	}
+	if !s.hasFirstConnection(t) {
+		return
+	}
+	err := openfile.Sync(os.OpenFile, s.o.Path+"-wal")
+	if err != nil { // the transaction is committed, so its callers get no error
+		s.log.Warn("Can't sync an agent's first connection to disk; check the disk.", slog.Any("error", err))
+	}
+}
+
+// hasFirstConnection reports whether an agent has first connected in a transaction that isn't published yet.
+func (s *Store) hasFirstConnection(t *tx) bool {
 	for id, i := range t.changed {
 		before, _ := s.roster.get(id)
 		if i >= 0 && before.status == agent.NeverConnected && t.records[i].status != agent.NeverConnected {
-			_ = openfile.Sync(os.OpenFile, s.o.Path+"-wal") // best effort: the transaction is committed, and the node reports again
-			return
+			return true
 		}
 	}
+	return false
 }
 
 // recordMetrics records a transaction's duration and results, and the length of the

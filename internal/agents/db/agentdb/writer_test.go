@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/testkit/check"
 )
 
 // runInOneTx queues ops while the writer is blocked, so that they share a transaction,
@@ -237,5 +238,21 @@ func TestSQL(t *testing.T) {
 	cancel()
 	if _, err := s.SQL(short, fmt.Sprintf(endless, "max(i)"), false); !errors.Is(err, context.Canceled) {
 		t.Error(err)
+	}
+}
+
+func TestWriter_RecognisesAFirstConnection(t *testing.T) {
+	s := start(t)
+	insert(t, s, 1)
+	for i, status := range []agent.Status{agent.Pending, agent.Active, agent.Disconnected, agent.Active} {
+		var isFirst bool
+		check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
+			tx.edit(1).status = status
+			isFirst = s.hasFirstConnection(tx)
+			return nil
+		}))
+		if isFirst != (i == 0) {
+			t.Errorf("change %d, to %s, is a first connection: %t", i, status, isFirst)
+		}
 	}
 }
