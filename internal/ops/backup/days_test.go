@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/analysis/daily"
+	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
 )
@@ -111,6 +112,19 @@ func TestRestore_MergesDays(t *testing.T) {
 			}
 			c.want.expectIn(t, dir)
 		})
+	}
+}
+
+// The analysis would continue in the linked file, which an added file may follow.
+func TestRestore_RemovesTheLinkIfItAddsFiles(t *testing.T) {
+	for archived, keepsLink := range map[string]bool{"a": true, "x": false} {
+		dir := month{"01.json": records("ab")}.home(t)
+		link := filepath.Join(dir, layout.AlertsJSON)
+		check.Must(t, os.Link(filepath.Join(dir, january+"01.json"), link))
+		restore(t, month{"01.json": records(archived)}.archive(t), Target{Dir: dir})
+		if _, err := os.Stat(link); (err == nil) != keepsLink {
+			t.Errorf("after a restore of %q, the link has the error %v", archived, err)
+		}
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"os"
@@ -206,6 +207,25 @@ func TestAccident_RestoreOfAFixedMaster(t *testing.T) {
 		_, err = plan.Apply(t.Context(), bytes.NewReader(content.Bytes()))
 		check.Must(t, err)
 		lead(t, into, nil).wantRestored(isLost, plan.Warnings)
+	}
+}
+
+func TestRestore_WarnsOfUnknownGroups(t *testing.T) {
+	dir := newFixedMaster(t)
+	lead(t, dir, nil).add(1)
+	source, err := OpenSource(t.Context(), dir, SourceOptions{})
+	check.Must(t, err)
+	archive, err := source.Stream(t.Context(), io.Discard, "backup")
+	check.Must(t, err)
+	check.Must(t, os.WriteFile(filepath.Join(dir, layout.GlobalDB), []byte("no database"), 0o640))
+
+	for keys, wantsWarning := range map[string]bool{"": false, "001 web any " + marker(1) + "\n": true} {
+		check.Must(t, os.WriteFile(filepath.Join(dir, layout.Keys), []byte(keys), 0o640))
+		plan, err := NewPlan(t.Context(), archive, Options{Dir: dir})
+		check.Must(t, err)
+		if slices.Contains(plan.Warnings, groupsUnknown) != wantsWarning {
+			t.Errorf("with the keys %q, the warnings are %q", keys, plan.Warnings)
+		}
 	}
 }
 

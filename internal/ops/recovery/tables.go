@@ -40,7 +40,7 @@ func restoreTables(ctx context.Context, t *backup.Target, b *backup.Contents, ke
 		versions[d] = all[d].versions(isCurrent, t.IsMove)
 	}
 	removed := versions[removedagents.State]
-	removed.Present = withVanishingAgents(ctx, removed.Present, t.Dir, b)
+	removed.Present, warnings = withVanishingAgents(ctx, removed.Present, t.Dir, b)
 	versions[removedagents.State] = removed
 	if b.Kind != backup.Master { // its files are only copies, so their return costs nothing
 		delete(versions, ledger.GapsTable)
@@ -52,7 +52,7 @@ func restoreTables(ctx context.Context, t *backup.Target, b *backup.Contents, ke
 			return nil, err
 		}
 	}
-	return outcome.Warnings, nil
+	return append(warnings, outcome.Warnings...), nil
 }
 
 // table is one small table in a home and in a backup.
