@@ -349,7 +349,7 @@ func (a *Assessment) markTroubled(reports []Report) {
 	}
 }
 
-// addGaps says which present nodes haven't told everything, and adds the master's remark.
+// addGaps says which present nodes haven't told everything, and adds each report's remark.
 func (a *Assessment) addGaps(reports []Report) {
 	for _, r := range reports {
 		isChecked := slices.ContainsFunc(reports, func(other Report) bool { return other.Node == r.Node && other.Checked })

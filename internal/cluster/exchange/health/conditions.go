@@ -53,6 +53,7 @@ type workerConditions struct {
 	UptimeMS int64             `json:"uptime_ms,omitempty"`
 	NowMS    int64             `json:"now_ms,omitempty"`
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"`
+	Remark   string            `json:"remark,omitempty"` // see Report.Remark
 
 	RefusesAgents bool `json:"refuses_agents,omitempty"` // no other node should send its agents to this worker
 }
@@ -88,6 +89,7 @@ func (w *Worker) conditions(_ context.Context, payload []byte) ([]byte, error) {
 			UptimeMS: w.cfg.Health.Age().Milliseconds(),
 			NowMS:    time.Now().UnixMilli(),
 			DiskDays: own.DiskDays,
+			Remark:   own.Remark,
 
 			RefusesAgents: !w.cfg.TakesAgents(),
 		})
@@ -151,6 +153,7 @@ func (r *Report) addOwnConditions(c workerConditions) {
 	c.Worst = c.Worst[:min(len(c.Worst), maxConditions)]
 	r.Checked = c.Checked
 	r.DiskDays = c.DiskDays
+	r.Remark = c.Remark
 	r.refusesAgents = c.RefusesAgents
 	r.Uptime = time.Duration(c.UptimeMS) * time.Millisecond
 	r.Abridged = c.Total > len(c.Worst)

@@ -27,6 +27,7 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 		return m.progressOf(w)
 	})
 	if !ok {
+		r.isSyncUnknown = true
 		r.add(Finding{Severity: Note, Text: "Whether it is in sync is unknown while the master's disk doesn't answer."})
 	}
 	for _, f := range progress {
@@ -44,11 +45,7 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 			Remedy: fmt.Sprintf("See 'testudo doctor %s'.", m.name),
 		})
 	}
-	r = r.summarisedAsConnected()
-	if !ok && r.State == Well {
-		r.Summary = r.Node + " is connected."
-	}
-	return r
+	return r.summarisedAsConnected()
 }
 
 // progressOf returns the findings about the exchanges with a connected worker.
@@ -64,9 +61,13 @@ func (m *Master) progressOf(w member.Member) []Finding {
 
 // summarisedAsConnected returns r, sorted and with the summary for a connected worker.
 func (r Report) summarisedAsConnected() Report {
-	r.Summary = fmt.Sprintf("%s is connected and in sync.", r.Node)
-	if r.State != Well {
+	switch {
+	case r.State != Well:
 		r.Summary = fmt.Sprintf("%s is connected, but has problems.", r.Node)
+	case r.isSyncUnknown:
+		r.Summary = fmt.Sprintf("%s is connected.", r.Node)
+	default:
+		r.Summary = fmt.Sprintf("%s is connected and in sync.", r.Node)
 	}
 	return r.sorted()
 }

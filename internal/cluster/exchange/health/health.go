@@ -81,6 +81,7 @@ type Report struct {
 	Uptime time.Duration `json:"-"` // how long the node has run, or 0 if unknown; only the rounds need it
 
 	refusesAgents bool // see workerConditions
+	isSyncUnknown bool // the master's disk has kept it from comparing the worker's files
 
 	DiskDays *diskreserve.Days `json:"disk_days,omitempty"` // how long the node's disks last; nil if unknown
 

@@ -283,3 +283,11 @@ func TestReport_NamesStuckComponents(t *testing.T) {
 		t.Errorf("got %+v", r)
 	}
 }
+
+func TestReport_KeepsWhatIsUnknownAboutAWorker(t *testing.T) {
+	r := Report{Node: "w1", State: Well, isSyncUnknown: true}
+	r.addOwnConditions(workerConditions{Checked: true, Remark: "It lacks a part."})
+	if r.Summary != "w1 is connected." || r.Remark != "It lacks a part." {
+		t.Errorf("got %+v", r)
+	}
+}
