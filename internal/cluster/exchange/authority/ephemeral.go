@@ -15,7 +15,7 @@ const (
 	ephemeralPrefix = "eph-"
 	// maxUsedBy bounds Invitation.UsedBy in an ephemeral invitation.
 	maxUsedBy = 3
-	// expiryNotice is the earliest that ExpiryNotice warns before an ephemeral invitation expires.
+	// expiryNotice is the earliest that expiryRemark warns before an ephemeral invitation expires.
 	expiryNotice = 30 * 24 * time.Hour
 )
 
@@ -82,7 +82,7 @@ func (m *Master) RevokeEphemeral(ctx context.Context, key identity.Fingerprint) 
 		}
 		return nil
 	})
-	stored := m.register().nodes[key] // an error may also come after the commit
+	stored := m.register().nodes[key] // update can fail after its commit, so check the stored record
 	return isRevoked && (stored == nil || stored.Forgotten), err
 }
 
@@ -105,10 +105,10 @@ const noBucket = "Ephemeral workers can't leave by themselves, because the clust
 
 func (m *Master) lacksBucket() bool { return m.cfg.HasBucket != nil && !m.cfg.HasBucket() }
 
-// Remark returns a sentence if ephemeral workers can't leave, or soon can't join. Otherwise it returns "".
+// Remark returns a sentence if ephemeral workers can't leave, and one if they soon can't join.
 func (m *Master) Remark() string {
 	if m.lacksBucket() && len(m.Ephemerals()) > 0 {
-		return noBucket
+		return strings.TrimSpace(noBucket + " " + m.expiryRemark())
 	}
 	return m.expiryRemark()
 }
