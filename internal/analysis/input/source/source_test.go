@@ -206,3 +206,23 @@ func TestTable_KeepsSourcesWhenTheClockGoesBack(t *testing.T) {
 		}
 	})
 }
+
+func TestTable_KeepsASilenceWhenTheClockGoesBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const silence = 3 * time.Hour
+		table := NewTable("n1", 1)
+		for i, line := range []string{"1:/silent.log:line", "1:/live.log:line"} {
+			e := parse(t, line)
+			e.Received = e.Received.Add(24*time.Hour + time.Duration(i)*silence)
+			table.Shard(0).Count(e, true)
+		}
+		var idle []time.Duration
+		for _, row := range table.Rows("", 2) {
+			idle = append(idle, time.Since(row.Last))
+		}
+		slices.Sort(idle)
+		if !slices.Equal(idle, []time.Duration{0, silence}) {
+			t.Errorf("the sources are idle for %v", idle)
+		}
+	})
+}

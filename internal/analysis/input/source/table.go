@@ -163,6 +163,7 @@ func (s *Shard) sweep(now int64) {
 	if max(now-s.swept, s.swept-now) < sweepEvery {
 		return
 	}
+	previous := s.swept
 	s.swept = now
 	clear(s.refusing)
 	t := s.table
@@ -170,7 +171,9 @@ func (s *Shard) sweep(now int64) {
 	defer t.mu.Unlock()
 	present := max(now, time.Now().Unix()) // now may be the time of an event that has waited
 	for _, n := range s.byID {
-		n.last = min(n.last, present) // the clock may have gone back
+		if n.last > present { // the clock has gone back; keep the length of the silence
+			n.last = present - max(previous-n.last, 0)
+		}
 		idle := now - n.last
 		sender := n.Sender()
 		isCrowded := t.full[sender] != 0 || t.full[Sender{Class: sender.Class}] != 0
