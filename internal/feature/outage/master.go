@@ -318,10 +318,13 @@ func (m *Master) nextAlert() (_ event.Health, done func()) {
 	return event.Health{}, nil
 }
 
-// markAnnounced marks the parts that are left of a record. The caller holds m.mu.
+// markAnnounced marks the parts that are left of a record, unless one has become critical meanwhile. The
+// caller holds m.mu.
 func (m *Master) markAnnounced(whole record) {
 	for i, r := range m.records {
-		if !r.From.Before(whole.From) && !r.Until.After(whole.Until) {
+		isPart := !r.From.Before(whole.From) && !r.Until.After(whole.Until)
+		isWorse := r.isCritical() && !whole.isCritical()
+		if isPart && !isWorse {
 			m.records[i].IsAnnounced = true
 		}
 	}

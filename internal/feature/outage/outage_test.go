@@ -369,6 +369,20 @@ func TestCluster_Failovers(t *testing.T) {
 	})
 }
 
+// The last node confirms an outage while the master submits the warning.
+func TestMarkAnnounced_LeavesTheCriticalAlertDue(t *testing.T) {
+	confirmed := record{From: time.Unix(0, 0), Until: time.Unix(0, 0).Add(72 * time.Hour)}
+	unsure := confirmed
+	unsure.Unheard = []string{"w"}
+	m := Master{records: records{confirmed}}
+	m.markAnnounced(unsure)
+	afterWarning := m.records[0].IsAnnounced
+	m.markAnnounced(confirmed)
+	if afterWarning || !m.records[0].IsAnnounced {
+		t.Errorf("announced after the warning: %t; in the end: %+v", afterWarning, m.records)
+	}
+}
+
 func TestAccept_CoversOnlyPresentOutages(t *testing.T) {
 	alone(t, "two outages", func(a *node) {
 		a.kill()
