@@ -69,7 +69,10 @@ func (m *Master) listGaps(ctx context.Context, missing []fanout.Gap) Report {
 func (m *Master) accept(q Request) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if r := m.records[q.Accept]; !q.AcceptAll && (r == nil || len(r.Losses) == 0) {
+	hadSpells := m.dropFormerSpells(q.Accept)
+	r := m.records[q.Accept]
+	hasLosses := r != nil && len(r.Losses) > 0
+	if !q.AcceptAll && !hasLosses && !hadSpells {
 		return fmt.Errorf("%s has no gap; 'testudo alerts gaps' lists them. A node that is down for good needs 'testudo ctl forget NODE' first",
 			logging.Quote(q.Accept))
 	}

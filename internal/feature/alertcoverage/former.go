@@ -37,11 +37,14 @@ func (s span) with(l loss) span {
 	return span{min(s.From, l.From), max(s.Until, l.Until)}
 }
 
-// addUploaded adds a loss that the bucket at url has whole. The span of an earlier bucket stays a loss for good.
+// addUploaded extends Uploaded by a loss that the bucket at url has whole. If the URL has changed, the
+// old span becomes a permanent loss, which stays accepted if it was.
 func (r *record) addUploaded(l loss, url string) {
 	if r.UploadedTo != url && r.Uploaded != (span{}) {
-		r.Losses = slices.DeleteFunc(r.Losses, func(l loss) bool { return l.IsUploaded })
-		r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left})
+		isUploaded := func(l loss) bool { return l.IsUploaded }
+		wasAccepted := slices.ContainsFunc(r.Losses, func(l loss) bool { return l.IsUploaded && l.Accepted })
+		r.Losses = slices.DeleteFunc(r.Losses, isUploaded)
+		r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left, Accepted: wasAccepted})
 		r.Uploaded = span{}
 	}
 	r.Uploaded = r.Uploaded.with(l)

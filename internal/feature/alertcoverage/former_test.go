@@ -132,3 +132,13 @@ func TestMaster_KeepsALossUntilTheOverviewHasIt(t *testing.T) {
 		}
 	})
 }
+
+func TestAddUploaded_KeepsTheAcceptanceOfAnEarlierBucket(t *testing.T) {
+	r := record{facts: facts{Uploaded: span{1, 2}, UploadedTo: "s3://old"}}
+	r.Losses = []loss{{From: 1, Until: 2, Cause: alertsearch.Left, IsUploaded: true, Accepted: true}}
+	r.addUploaded(loss{From: 3, Until: 4}, "s3://new")
+	want := []loss{{From: 1, Until: 2, Cause: alertsearch.Left, Accepted: true}}
+	if !slices.Equal(r.Losses, want) || r.Uploaded != (span{3, 4}) {
+		t.Errorf("got %+v", r)
+	}
+}

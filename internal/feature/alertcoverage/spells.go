@@ -7,6 +7,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/trustedtime"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 )
 
@@ -59,6 +60,18 @@ func (m *Master) keepSpells(node string, spells []spell) {
 		all := slices.Concat(spells, r.Spells)
 		r.Spells = all[:min(len(all), maxFormerSpells)]
 	})
+}
+
+// dropFormerSpells forgets the spells of a node that has left, and reports whether it had any. The caller holds m.mu.
+func (m *Master) dropFormerSpells(node string) bool {
+	isOfNode := func(s spell) bool { return s.Node == node }
+	others := m.records[otherNodes]
+	if others == nil || !slices.ContainsFunc(others.Spells, isOfNode) {
+		return false
+	}
+	m.changeOthers(func(r *record) { r.Spells = slices.DeleteFunc(slices.Clone(r.Spells), isOfNode) })
+	m.cfg.Log.Info("An operator has accepted the misdated alerts of " + logging.Quote(node) + ".")
+	return true
 }
 
 // spells returns the spells of all members and former nodes.

@@ -33,6 +33,11 @@ func TestSpells_OutliveTheirNodeAndTheMaster(t *testing.T) {
 		if s.Node != "w" || !s.HasLeft || s.Off != -48*time.Hour || !s.From.Equal(w.start) || s.To.Before(w.start.Add(time.Hour)) {
 			t.Errorf("got %+v", s)
 		}
+
+		_, err := w.Handle(w.Context(), Request{Accept: "w"})
+		if spells := w.Coverage(w.Context()).Spells; err != nil || len(spells) > 0 {
+			t.Errorf("after the acceptance, got %v and %v", spells, err)
+		}
 	})
 }
 

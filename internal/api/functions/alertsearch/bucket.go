@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -120,7 +121,7 @@ func (b *Bucket) Reader() *alertbucket.Bucket {
 // URL returns the setting bucket.url, or "" if there is no bucket.
 func (b *Bucket) URL() string {
 	if open := b.open(); open != nil {
-		return open.settings.Store.URL
+		return strings.TrimSuffix(open.settings.Store.URL, "/")
 	}
 	return ""
 }

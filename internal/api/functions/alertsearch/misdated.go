@@ -130,9 +130,13 @@ func (r *round) misdatedGaps() (gaps []Gap) {
 			continue
 		}
 		if len(gaps) == maxMisdated {
-			return append(gaps, Gap{Node: OtherNodes, Partial: true, Reason: "Their clocks were wrong too."})
+			return append(gaps, Gap{Node: OtherNodes, Partial: true, Reason: "Their clocks were wrong too, so their results may be missing."})
 		}
-		gaps = append(gaps, Gap{Node: s.Node, Partial: true, Reason: found[0].describe("further results")})
+		reason := found[0].describe("further results")
+		if s.HasLeft {
+			reason += howToAccept(s.Node)
+		}
+		gaps = append(gaps, Gap{Node: s.Node, Partial: true, Reason: reason})
 	}
 	return gaps
 }

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-var misdatedHint = regexp.MustCompile(`its clock was \d+ days \w+, so (?:1 further result|further results) .*, search since (\S+) until (\S+)\.$`)
+var misdatedHint = regexp.MustCompile(`its clock was \d+ days \w+, so (?:1 further result|further results) .*, search since (\S+) until (\S+)\.(?:$| An operator can accept)`)
 
 func TestSearch_NamesMisdatedAlerts(t *testing.T) {
 	for _, days := range []int{-365, -2, 2, 365} {
