@@ -82,6 +82,17 @@ func (c *followCursor) departed(known roster) (losses []Loss) {
 	return losses
 }
 
+// describeFollowed is like describeLosses. The follower has read the earlier alerts of a departed node, so
+// that node's gap names no period.
+func describeFollowed(losses, departed []Loss) (gaps []Gap, notes []string) {
+	losses = slices.DeleteFunc(losses, func(l Loss) bool { return slices.Contains(departed, l) })
+	gaps, notes = describeLosses(losses, howToAccept)
+	for _, l := range departed {
+		gaps = distinct.Append(gaps, Gap{Node: l.Node, Partial: true, Reason: "It has left the cluster, so its last alerts may be missing."})
+	}
+	return gaps, notes
+}
+
 // dropFormer forgets the places of the nodes that aren't listed, once there are too many.
 func (c *followCursor) dropFormer(nodes []Node) {
 	if len(c.Nodes) > len(nodes)+maxFormerPlaces {
@@ -170,8 +181,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 		known.Losses = missed
 	}
 	losses := lossesIn(known.Losses, q.Text, places.Start, time.Time{})
-	losses = distinct.Append(losses, lossesIn(departed, q.Text, time.Time{}, time.Time{})...)
-	gaps, notes := describeLosses(losses, howToAccept)
+	gaps, notes := describeFollowed(losses, lossesIn(departed, q.Text, time.Time{}, time.Time{}))
 	feed.Gaps = append(feed.Gaps, gaps...)
 	feed.Notes = notes
 	beginsInPast := cursor == "" && !atEnd

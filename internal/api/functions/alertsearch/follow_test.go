@@ -112,6 +112,6 @@ func TestFollow_ReportsALeavingNodeWithOldAlertsOnce(t *testing.T) {
 	w.nodes = w.nodes[:1]
 	poll() // the master records the loss a moment later
 	w.losses = []Loss{{Node: "w", Until: hoursAgo(1), Cause: Left}}
-	poll("w: It has left")
+	poll("w: It has left the cluster, so its last alerts may be missing")
 	poll()
 }
