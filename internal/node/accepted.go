@@ -34,7 +34,7 @@ func (s *roleRunner) redateAcceptances(ctx context.Context, m *masterRole) error
 	log := s.taskLog("Vulnerabilities")
 	var failures logging.Recurring
 	for lifecycle.WaitTick(ctx, maxSweepPause) {
-		if !s.accepted.HasMisdated() {
+		if m.isMounted(accepted.Path) || !s.accepted.HasMisdated() {
 			continue
 		}
 		done := m.history.Expiring(ctx, "an acceptance was made while the clock was wrong")

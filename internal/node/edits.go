@@ -44,9 +44,7 @@ func editConfig(b *base, state nodeState, rules editapi.RulesetStore, groups edi
 // editor returns a role's functions that edit files and silences.
 func (s *apiFunctions) editor(r *role) *editapi.API {
 	cfg := s.edits
-	cfg.IsMounted = func(file string) bool {
-		return r.master != nil && r.master.mounted != nil && r.master.mounted.Get(file) != nil
-	}
+	cfg.IsMounted = func(file string) bool { return r.master != nil && r.master.isMounted(file) }
 	cfg.PastSilences = func(ctx context.Context) []string {
 		return r.master.history.ChangedFiles(ctx, ruleset.IsSilence)
 	}

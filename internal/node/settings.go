@@ -68,6 +68,11 @@ func (s *roleRunner) workerHistory(context.Context, *role) (rolePart, error) {
 	return rolePart{commands: []command{leftToMaster(confighistory.Command)}}, nil
 }
 
+// isMounted reports whether a file of the home comes from a mount, which would undo any edit.
+func (m *masterRole) isMounted(file string) bool {
+	return m.mounted != nil && m.mounted.Get(file) != nil
+}
+
 // masterMounted builds the task that takes over mounted files, if the node has any.
 func (s *roleRunner) masterMounted(ctx context.Context, r *role) (rolePart, error) {
 	if s.options.Mounted == (mounted.Dirs{}) {
