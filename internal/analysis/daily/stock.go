@@ -33,7 +33,8 @@ type listing struct {
 // stock holds the listings in the order of analysisSeries.
 type stock []*listing
 
-// takeStock lists the analysis's files. After an error, the unreadable series are empty.
+// takeStock lists the analysis's files. After an error, the unreadable series are empty, and a
+// series with an unreadable order is listed by date.
 func (w *worker) takeStock(today time.Time) (stock, error) {
 	var failed failures
 	listings := make(stock, len(analysisSeries))

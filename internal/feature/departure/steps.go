@@ -62,7 +62,7 @@ type Steps struct {
 	staying      func() int
 	obstacle     string           // the first reason why the worker can't leave
 	lastReported string           // the last obstacle that the master has acknowledged
-	reportedOn   *session.Session // the master forgets it at the next session
+	reportedOn   *session.Session // the session of lastReported; a new session needs the report again
 }
 
 // Begin makes the coming stop a departure, if the node is an ephemeral worker.

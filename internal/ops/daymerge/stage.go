@@ -79,7 +79,7 @@ func (m *Merge) removeLinks() error {
 	return nil
 }
 
-// removeLink keeps a file that no day's file shares.
+// removeLink deletes s.Current if it is a hard link to a day's file.
 func removeLink(home confine.Dir, s dayfile.Series) error {
 	link, err := home.Lstat(s.Current)
 	if err != nil {

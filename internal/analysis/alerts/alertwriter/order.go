@@ -21,7 +21,8 @@ func (w *Writer) openDay(f *file, now time.Time) error {
 		return err
 	}
 	previous := linkedFile(f, dir, files)
-	if previous == (dayfile.ID{}) && len(files) > 0 { // as after a restore; readers then go on to the last file
+	// A restore removes the link. Continue after the last file then, because readers advance to it.
+	if previous == (dayfile.ID{}) && len(files) > 0 {
 		previous = slices.MaxFunc(files, order.Compare)
 	}
 	isSigned := exists(w.path(f, now, 0) + ".sum")
