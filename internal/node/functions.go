@@ -113,6 +113,7 @@ func agentFunctions(b *base, db *database, state nodeState) (*agentapi.API, *age
 	read.IsCatchingUp = state.isCatchingUp
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
 	change.Keys = b.keys
+	change.GroupCreated = b.removed.ForgetGroup
 	return change.Reader, agentapi.NewChanges(change)
 }
 

@@ -343,9 +343,6 @@ func (s *Store) DeleteGroupAndCheck(ctx context.Context, name string) (groupless
 			return false, err
 		}
 	}
-	if s.o.Removed != nil && s.master.Load() {
-		s.o.Removed.ForgetGroup(ctx, name)
-	}
 	return groupless, nil
 }
 

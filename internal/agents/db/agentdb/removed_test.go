@@ -37,14 +37,14 @@ func TestRemoved_KeepsTheLastGroupsOnAWorker(t *testing.T) {
 	wantRecord(3, "waits")
 }
 
-// A database that was lost gets its groups again, and they aren't new.
-func TestRemoved_LeaveAGroupOnlyWhenItIsDeleted(t *testing.T) {
+// A restore may bring a deleted group back, and a lost database gets its groups again.
+func TestRemoved_OutliveTheRowOfTheirGroup(t *testing.T) {
 	ctx, s := t.Context(), start(t)
 	s.master.Store(true)
 	s.o.Removed = removedagents.InMemory(nil)
 	s.o.Removed.Add(ctx, []removedagents.Agent{{ID: 1, Groups: "web,shop"}}, true)
 	check.Must(t, s.InsertGroup(ctx, "web"), s.InsertGroup(ctx, "shop"), s.DeleteGroup(ctx, "shop"))
-	if got := s.o.Removed.Holders(1); len(got) != 1 || got[0].Groups != "web" {
+	if got := s.o.Removed.Holders(1); len(got) != 1 || got[0].Groups != "web,shop" {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -164,8 +164,8 @@ func (t *Table) Add(ctx context.Context, agents []Agent, isMaster bool) {
 	})
 }
 
-// ForgetGroup takes all removed agents out of a group. The master calls it when it deletes the group, so that a
-// later group with that name doesn't inherit them.
+// ForgetGroup takes all removed agents out of a group. Call it when an operator creates a group, which
+// mustn't inherit them from an earlier group with its name. A deletion is too early, because a restore may undo it.
 func (t *Table) ForgetGroup(ctx context.Context, name string) {
 	t.change(ctx, func(changes ledger.Records) {
 		for key, value := range t.blocks {

@@ -56,6 +56,9 @@ type ChangeConfig struct {
 	SendTimeout   time.Duration   // time limit for sending a request's messages to agents; default 5 s
 	SocketTimeout time.Duration   // time limit for one exchange with a daemon; default 30 s
 	Log           *slog.Logger    // if nil, nothing is logged
+
+	// GroupCreated is called with the name of each new group. It may be nil.
+	GroupCreated func(ctx context.Context, name string)
 }
 
 // Changes implements the API functions that modify groups and agents or send commands

@@ -52,6 +52,9 @@ func (x *Changes) createGroup(ctx context.Context, c *dapi.Call, a createArgs) (
 		return nil, errcode.Wrap(errcode.FileUnreadable, layout.SharedDir+"/"+a.Group, err)
 	}
 	c.Wrote(layout.SharedDir + "/" + a.Group)
+	if x.cfg.GroupCreated != nil {
+		x.cfg.GroupCreated(ctx, a.Group)
+	}
 	if db, err := x.memberships(); err == nil {
 		x.ensureRow(ctx, db, a.Group)
 	}
