@@ -57,8 +57,12 @@ func (w *truth) askQuotes(m *machine) string {
 		}
 		all, _ := quotesOf(whole.alerts[i])
 		want := slices.DeleteFunc(slices.Clone(all), w.isHiddenLine)
+		wrong := fmt.Sprintf("of the lines %q, %s gets %s", all, shopUser, alert.Alert)
+		if isWithheld && len(got) < len(want) { // a node needs some seconds to learn a new agent's groups
+			return wrong
+		}
 		if len(all) == 0 || !slices.Equal(got, want) || isWithheld != (len(want) < len(all)) {
-			return w.lie(fmt.Sprintf("of the lines %q, %s gets %s", all, shopUser, alert.Alert))
+			return w.lie(wrong)
 		}
 	}
 	hidden := w.hosts[slices.IndexFunc(w.hosts, func(h *truthHost) bool { return !h.isInShop })]
