@@ -110,7 +110,8 @@ func (w *worker) expire(ctx context.Context, days []*day, firstKept time.Time) (
 // removeDay deletes a day's files. It deletes the checksum file first, so that a crash
 // can't leave a checksum file without its logs, which would fail verification. cause is for the log.
 func (w *worker) removeDay(d *day, cause string) error {
-	markErr := w.markPruned(d)
+	written := w.withoutEmptyEnd(d)
+	markErr := w.markPruned(written)
 	if err := w.remove(d.sumName(d.date)); err != nil {
 		return err
 	}
@@ -125,12 +126,34 @@ func (w *worker) removeDay(d *day, cause string) error {
 	w.removeIndexes(d)
 	w.Log.Info("Deleted old logs.", "path", d.name(d.date, d.lastID().Number), "by", cause)
 	if markErr != nil { // the deletion may have made room
-		markErr = w.markPruned(d)
+		markErr = w.markPruned(written)
 	}
 	if isDiskFull(markErr) {
 		return nil // go on making room; the next file's mark covers this one
 	}
 	return markErr
+}
+
+// withoutEmptyEnd returns d without its last files, as far as they are empty. No bucket gets an empty file,
+// so a mark that names one would make searches report it as missing.
+func (w *worker) withoutEmptyEnd(d *day) *day {
+	parts := d.parts
+	for len(parts) > 0 && w.isEmpty(d, parts[len(parts)-1]) {
+		parts = parts[:len(parts)-1]
+	}
+	return d.with(parts...)
+}
+
+// isEmpty reports whether a file surely has no text. A compressed file has a size even then.
+func (w *worker) isEmpty(d *day, p part) bool {
+	if p.plain && p.compressed { // they may differ
+		return false
+	}
+	err := readContent(w.path(d.name(d.date, p.number)), func(text io.Reader) error {
+		_, err := io.ReadFull(text, make([]byte, 1))
+		return err
+	})
+	return errors.Is(err, io.EOF)
 }
 
 // markPruned tells searches and the master that d's files go on purpose.

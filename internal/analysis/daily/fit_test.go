@@ -66,6 +66,21 @@ func TestFit_DeletesTheOldestAndSearchableAlertsLast(t *testing.T) {
 	}
 }
 
+func TestRetention_MarksOnlyFilesWithRecords(t *testing.T) {
+	const d = december
+	w := newWorker(t, files{d + "14.json": "an alert\n", d + "14-001.json": "", d + "15.json": "", d + "16.json": "", d + "17.json": ""})
+	check.Must(t, runRound(t, w.finishDays, today))
+	if _, err := os.Stat(w.path(d + "15.json.gz")); err != nil {
+		t.Fatalf("the empty day isn't compressed: %v", err)
+	}
+	w.Retention.AlertDays = 1
+	check.Must(t, runRound(t, w.finishDays, today))
+	wantKept(t, w, d+"16.json", false)
+	if got := (alertindex.Dir{Home: w.Home}).Pruned().File; got != (dayfile.ID{Day: 20261214}) {
+		t.Errorf("the mark names %v", got)
+	}
+}
+
 func TestFit_CompressesBeforeItDeletes(t *testing.T) {
 	const d = december
 	large := strings.Repeat("an alert\n", 150<<10)
