@@ -150,7 +150,7 @@ func (m *Master) Flush(ctx context.Context) {
 func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 	select {
 	case m.searches <- struct{}{}:
-		m.round(ctx, briefWait)
+		m.round(ctx, m.searchWait())
 		<-m.searches
 	default: // the other rounds keep the records fresh
 	}
@@ -163,6 +163,16 @@ func (m *Master) Coverage(ctx context.Context) alertsearch.Coverage {
 		Caveat:         m.caveat(ctx).And(caveat),
 		ArchivesCaveat: all.archivesCaveat(),
 	}
+}
+
+// searchWait returns how long a search waits for the reports. A worker that has just connected gets longer,
+// because it may have come back without its files.
+func (m *Master) searchWait() time.Duration {
+	isNew := func(w member.Member) bool { return time.Since(w.Connected) < 2*roundTime }
+	if slices.ContainsFunc(m.cfg.Members(), isNew) {
+		return roundTime
+	}
+	return briefWait
 }
 
 func (m *Master) caveat(ctx context.Context) alertsearch.Caveat {

@@ -46,6 +46,13 @@ func (c *cache[V]) get(ctx context.Context, key string, compute func(context.Con
 	}
 }
 
+// drop makes the next caller compute the value for key again.
+func (c *cache[V]) drop(key string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.results, key)
+}
+
 func (c *cache[V]) find(key string) (r *cached[V], isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

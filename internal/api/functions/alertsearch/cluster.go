@@ -26,6 +26,8 @@ const (
 	nodeTimeout = 4 * time.Second
 
 	maxCachedResults = 256
+
+	rosterKey = "" // the only key of Cluster.nodes
 )
 
 // ErrNoAlert means that an alert doesn't exist, or that the user may not read its agent.
@@ -119,7 +121,8 @@ type round struct {
 	cluster *Cluster
 	who     User
 	parts   []part
-	unknown error // why further nodes couldn't be asked; may be nil
+	unknown error     // why further nodes couldn't be asked; may be nil
+	listed  time.Time // see roster.asked
 
 	bucket     *bucketRoster // nil if there is no bucket
 	fromBucket *bucketPart   // nil if the bucket isn't needed
@@ -142,8 +145,15 @@ func (c *Cluster) search(ctx context.Context, who User, q Query, groupStates inb
 			return found
 		}
 	}
-	r := &round{request: &request{Query: q, Handover: in != nil, Inbox: groupStates}, cluster: c, who: who}
-	if !r.askFirst(ctx) {
+	first := request{Query: q, Handover: in != nil, Inbox: groupStates}
+	r := &round{request: new(first), cluster: c, who: who}
+	hasAxes := r.askFirst(ctx)
+	if r.hasOutdatedRoster() {
+		c.nodes.drop(rosterKey)
+		r = &round{request: new(first), cluster: c, who: who}
+		hasAxes = r.askFirst(ctx)
+	}
+	if !hasAxes {
 		return &Result{Now: r.Now}
 	}
 	found, more := r.merge()
@@ -167,6 +177,7 @@ func (r *round) askFirst(ctx context.Context) bool {
 	var known roster
 	known, r.unknown = r.cluster.listNodes(ctx, r.who)
 	nodes := known.Nodes
+	r.listed = known.asked
 	r.bucket = known.Bucket
 	r.losses = known.Losses
 	r.outages = known.Outages
@@ -204,6 +215,13 @@ func (r *round) askFirst(ctx context.Context) bool {
 	return true
 }
 
+// hasOutdatedRoster reports whether a node has started after the master listed the losses. It may have
+// come back without its files.
+func (r *round) hasOutdatedRoster() bool {
+	isNewer := func(p part) bool { return p.started.After(r.listed) }
+	return !r.listed.IsZero() && slices.ContainsFunc(r.parts, isNewer)
+}
+
 // askAgain repeats the request, and reports whether the nodes are done. It doesn't wait for a
 // silent node again.
 func (r *round) askAgain(ctx context.Context) (isDone bool) {
@@ -232,6 +250,9 @@ func (c *Cluster) askAll(ctx context.Context, who User, nodes []Node, r *request
 			own.Lost = slices.DeleteFunc(slices.Clone(r.Lost), func(l Loss) bool { return l.Node != n.Name })
 			parts[i].node = n
 			parts[i].reply, parts[i].err = c.findOn(ctx, who, n, own)
+			if parts[i].Uptime > 0 {
+				parts[i].started = time.Now().Add(-parts[i].Uptime)
+			}
 		})
 	}
 	wg.Wait()
@@ -283,9 +304,11 @@ func (c *Cluster) listNodes(ctx context.Context, who User) (roster, error) {
 	if c.cfg.WazuhMaster != nil && c.cfg.WazuhMaster() {
 		return c.alone(), sentence("The master runs Wazuh, which doesn’t pass on alerts. Search on each Testudo node.")
 	}
-	nodes, err := c.nodes.get(ctx, "", func(ctx context.Context) (roster, error) {
+	nodes, err := c.nodes.get(ctx, rosterKey, func(ctx context.Context) (roster, error) {
 		r := &dapi.Request{Function: dapi.Callable(module, nodesFunction), Type: dapi.LocalMaster}
+		asked := time.Now()
 		known, err := call[roster](ctx, c.cfg.Calls, who, r)
+		known.asked = asked
 		if known.isOpen() {
 			return known, errProvisional
 		}

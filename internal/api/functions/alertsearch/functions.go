@@ -2,6 +2,7 @@ package alertsearch
 
 import (
 	"context"
+	"time"
 
 	"testudo/internal/analysis/notify/bucketout"
 	"testudo/internal/api/call/dapi"
@@ -48,6 +49,8 @@ type roster struct {
 	Coverage
 
 	Bucket *bucketRoster `json:"bucket,omitempty"`
+
+	asked time.Time // when this node asked the master for it; zero if the master didn't list the nodes
 }
 
 // Functions exposes a Store to the cluster's nodes through the distributed API.
@@ -84,6 +87,7 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 	}
 	r.Withholds = true
 	r.KnowsRemoved = true
+	r.Uptime = time.Since(f.Store.started)
 	if args.Request.HasBucket {
 		r.Disk = bucketout.DiskOf(f.Store.cfg.Home)
 	}

@@ -156,3 +156,17 @@ func TestOpenSearch_FillsLosses(t *testing.T) {
 	wantGaps(t, found, "former: It has left")
 	wantNames(t, w.ask(user(t, onlyAgent1), Query{Rows: 10}), "")
 }
+
+func TestSearch_NamesTheLossOfANodeThatHasJustStartedAgain(t *testing.T) {
+	w := newWorld(t, "master", "worker")
+	w.Cluster.nodes.keep = time.Hour
+	wantGaps(t, w.ask(admin, Query{Since: "1h"}))
+
+	emptied := NewStore(StoreConfig{Home: t.TempDir(), Node: "worker", Agents: oddAndEven{}})
+	t.Cleanup(func() { check.Must(t, emptied.Close()) })
+	w.nodes[1].Store = emptied
+	w.losses = []Loss{{Node: "worker", From: hoursAgo(5), Newest: hoursAgo(2), Until: hoursAgo(2), Cause: Left}}
+	found, err := w.Finish(t.Context(), admin, Query{Since: "3h"}, nil) // with the cached roster
+	check.Must(t, err)
+	wantGaps(t, found, "worker: It has left the cluster")
+}

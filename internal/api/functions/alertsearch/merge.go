@@ -15,6 +15,8 @@ type part struct {
 	node Node
 	reply
 	err error
+
+	started time.Time // when the node started, by this node's clock; zero if unknown
 }
 
 // merge combines the answers of the nodes. unknown says why other nodes couldn't be asked; it

@@ -119,6 +119,7 @@ type reply struct {
 	Done     bool          `json:"done"`
 	Progress float64       `json:"progress"`
 	Took     time.Duration `json:"took"`
+	Uptime   time.Duration `json:"uptime,omitempty"` // 0 from Testudo 0.4
 
 	Oldest time.Time `json:"oldest,omitzero"`  // the start of the node's records; zero if it has none
 	Pruned bool      `json:"pruned,omitempty"` // it had earlier records, which were deleted

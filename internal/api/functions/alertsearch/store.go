@@ -56,6 +56,7 @@ type StoreConfig struct {
 // Store searches the alerts and the archives of this node. It is safe for concurrent use.
 type Store struct {
 	cfg       StoreConfig
+	started   time.Time
 	jobs      jobs
 	indexes   alertindex.Cache
 	visible   cache[clearance]
@@ -85,7 +86,7 @@ func NewStore(cfg StoreConfig) *Store {
 		cfg.GroupNames = func() ([]string, error) { return nil, nil }
 	}
 	s := &Store{
-		cfg: cfg, jobs: jobs{byKey: map[string]*job{}},
+		cfg: cfg, started: time.Now(), jobs: jobs{byKey: map[string]*job{}},
 		visible:   cache[clearance]{keep: 10 * time.Second, limit: 32},
 		histories: cache[*history]{keep: time.Hour, limit: 4},
 	}
