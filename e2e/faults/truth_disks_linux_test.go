@@ -10,8 +10,10 @@ import (
 	"testudo/api/client"
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/feature/ingesttoken"
+	"testudo/internal/installation/layout"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/platform/sqlitedb"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/faultdisk"
@@ -97,8 +99,32 @@ func (w *truth) cutPower(m *machine) {
 	}
 	w.ship(m)
 	w.kill(m)
+	known := w.countConnectedHosts(m)
 	m.disk.CutPower()
+	if kept := w.countConnectedHosts(m); kept < known { // it may be the master before it hears of them again
+		w.t.Errorf("%s knew that %d hosts have connected, and after the power cut of %d", m.Name, known, kept)
+	}
 	w.start(m)
+}
+
+// countConnectedHosts returns how many hosts have ever connected, by the database of a node that is down.
+// It opens a copy, so that the node still has to recover the original.
+func (w *truth) countConnectedHosts(m *machine) (count int) {
+	path := filepath.Join(w.t.TempDir(), "global.db")
+	for _, suffix := range []string{"", "-wal"} {
+		check.Must(w.t, os.WriteFile(path+suffix, []byte(e2e.ReadFile(m.Node, layout.GlobalDB+suffix)), 0o600))
+	}
+	db, err := sqlitedb.Open(w.t.Context(), sqlitedb.Options{Path: path, Existing: true})
+	check.Must(w.t, err)
+	err = db.Read(w.t.Context(), func(c *sqlitedb.Conn) error {
+		const query = "SELECT count(*) FROM agent WHERE id BETWEEN 1 AND ?1 AND connection_status != 'never_connected'"
+		return sqlitedb.Select(c, query, func(st *sqlitedb.Stmt) error {
+			count = st.ColumnInt(0)
+			return nil
+		}, len(w.hosts))
+	})
+	check.Must(w.t, err, db.Close())
+	return count
 }
 
 // hangDisk lets all writes of a node wait, until the cluster has said so and works without it.

@@ -185,12 +185,10 @@ func (s *Store) commit(ctx context.Context, batch []*op) (rest []*op) {
 }
 
 // syncFirstConnections syncs a committed transaction in which an agent has first connected. After a power
-// cut, a master would otherwise call the agent never connected until its node reports again.
+// cut, a master would otherwise call the agent never connected until another node reports it. Workers
+// sync too, because one may start again as the master.
 func (s *Store) syncFirstConnections(t *tx, level sqlitedb.Synchronous) {
-	if level == sqlitedb.SyncFull || !s.master.Load() {
-		return
-	}
-	if !s.hasFirstConnection(t) {
+	if level == sqlitedb.SyncFull || !s.hasFirstConnection(t) {
 		return
 	}
 	err := openfile.Sync(os.OpenFile, s.o.Path+"-wal")
