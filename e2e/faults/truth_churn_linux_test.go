@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"testudo/internal/installation/agent"
@@ -100,8 +101,8 @@ func (w *truth) clone(h *truthHost) {
 	var first *hostStay
 	w.record(func() { first = h.stay })
 	other := w.machines[(slices.Index(w.machines, first.at)+1)%len(w.machines)]
-	c := h.config
-	c.Watcher, c.Dialer, c.Servers = nil, dialerFrom("127.0.0.9"), []fakeagent.Server{{Address: other.AgentAddress()}}
+	c, watcher := h.config, new(cloneWatcher)
+	c.Watcher, c.Dialer, c.Servers = watcher, dialerFrom("127.0.0.9"), []fakeagent.Server{{Address: other.AgentAddress()}}
 	twin, err := agentmodel.NewAgent(c, []*agentmodel.Table{tableOf(agentmodel.Inventory(uint32(len(w.hosts)), 20), "packages")})
 	check.Must(w.t, err)
 	twin.Synchronise()
@@ -110,11 +111,19 @@ func (w *truth) clone(h *truthHost) {
 	w.excused = append(w.excused, "agents-share-key") // it lasts longer than a sequence
 	w.quieten()
 	w.record(func() {
-		if first.isOver {
+		if first.isOver && watcher.hasConnected.Load() { // a rebalancing ends connections too
 			w.t.Errorf("the clone has taken the place of agent %s", h.id)
 		}
 	})
 }
+
+// cloneWatcher notes whether a node has let a clone in.
+type cloneWatcher struct {
+	fakeagent.NopWatcher
+	hasConnected atomic.Bool
+}
+
+func (c *cloneWatcher) Connected(fakeagent.Server, time.Duration) { c.hasConnected.Store(true) }
 
 // scaleOut lets an ephemeral worker join, raise an alert and stop.
 func (w *truth) scaleOut() {
