@@ -101,8 +101,11 @@ func (w *truth) clone(h *truthHost) {
 	var first *hostStay
 	w.record(func() { first = h.stay })
 	other := w.machines[(slices.Index(w.machines, first.at)+1)%len(w.machines)]
-	c, watcher := h.config, new(cloneWatcher)
-	c.Watcher, c.Dialer, c.Servers = watcher, dialerFrom("127.0.0.9"), []fakeagent.Server{{Address: other.AgentAddress()}}
+	watcher := new(cloneWatcher)
+	c := h.config
+	c.Watcher = watcher
+	c.Dialer = dialerFrom("127.0.0.9")
+	c.Servers = []fakeagent.Server{{Address: other.AgentAddress()}}
 	twin, err := agentmodel.NewAgent(c, []*agentmodel.Table{tableOf(agentmodel.Inventory(uint32(len(w.hosts)), 20), "packages")})
 	check.Must(w.t, err)
 	twin.Synchronise()

@@ -92,7 +92,8 @@ func (w *truth) askShipped(m *machine) string {
 }
 
 // cutPower ends a node right after it has acknowledged a line, and drops its unsynced writes.
-// The node returns at once.
+// The node returns at once. It must still know which hosts have connected, because it may become
+// the master before it hears of them again.
 func (w *truth) cutPower(m *machine) {
 	for began := time.Now(); time.Since(began) < syncTime; e2e.Pause(w.t, syncTime/10) {
 		w.ship(m)
@@ -101,8 +102,8 @@ func (w *truth) cutPower(m *machine) {
 	w.kill(m)
 	known := w.countConnectedHosts(m)
 	m.disk.CutPower()
-	if kept := w.countConnectedHosts(m); kept < known { // it may be the master before it hears of them again
-		w.t.Errorf("%s knew that %d hosts have connected, and after the power cut of %d", m.Name, known, kept)
+	if kept := w.countConnectedHosts(m); kept < known {
+		w.t.Errorf("%s knew of %d connected hosts before the power cut, but only of %d after it", m.Name, known, kept)
 	}
 	w.start(m)
 }
