@@ -20,8 +20,7 @@ const (
 )
 
 // Paths of the example Sigma rules and their tests. They lie outside the ruleset until the
-// operator moves them, because the first Sigma rule for a kind of event makes a node read all such
-// events a second time.
+// operator moves them, because their rule for syslog makes a node read all such lines a second time.
 const (
 	ExampleSigma      = "etc/example_sigma.yml"
 	exampleSigmaTests = "etc/example_sigma.ini"
@@ -58,7 +57,8 @@ func needsRuleset(dir string, shipped []starterFile, finished bool) bool {
 // isShipped reports whether name, a path relative to the installation directory, is a
 // file of Testudo's ruleset, from this version or any other.
 func isShipped(name string) bool {
-	return HasShippedName(name) && slices.Contains(rulesetDirs(), path.Dir(name)) && (path.Ext(name) == ".xml" || path.Ext(name) == ".ini")
+	hasEnding := slices.Contains([]string{".xml", ".yml", ".ini"}, path.Ext(name))
+	return hasEnding && HasShippedName(name) && slices.Contains(rulesetDirs(), path.Dir(name))
 }
 
 // HasShippedName reports whether a file, in any directory, is named like those of Testudo's

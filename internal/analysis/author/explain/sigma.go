@@ -120,6 +120,9 @@ func (t *inquiry) answerSigma(reference string) *RuleAnswer {
 	} else {
 		a.Reasons = t.counting(r)
 	}
+	if other := t.Worker.YieldedTo(r); other != nil {
+		a.Reasons = append(a.Reasons, fmt.Sprintf("it yields to rule %d, which has matched this event", other.ID))
+	}
 	return a
 }
 

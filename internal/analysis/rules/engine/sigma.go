@@ -10,6 +10,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/logtime"
+	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/analysis/rules/sigmawindow"
 )
@@ -63,7 +64,9 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 	w.moment()
 	var counted []sigmaMatch
 	for _, m := range matches {
-		w.note(m.Rule, e, nil, nil)
+		if w.YieldedTo(m.Rule) == nil {
+			w.note(m.Rule, e, nil, nil)
+		}
 		if m.Rule.Feeds != nil {
 			counted = append(counted, sigmaMatch{m.Rule.Key, m.Fields})
 		}
@@ -79,6 +82,16 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 		w.correlate(w.counting(), counted)
 	}
 	return w.findings
+}
+
+// YieldedTo returns the XML rule that takes the place of a detection for the current event, or nil.
+func (w *Worker) YieldedTo(detection *sigma.Rule) *rule.Rule {
+	for _, r := range [...]*rule.Rule{w.fired, w.parent} {
+		if r != nil && slices.Contains(detection.YieldsTo, r.ID) {
+			return r
+		}
+	}
+	return nil
 }
 
 // Matcher returns the worker's matcher, for explanations. It is nil if there are no Sigma rules.

@@ -178,6 +178,25 @@ func TestSigma_Correlations(t *testing.T) {
 	}
 }
 
+func TestSigma_YieldsToAnXMLRuleAndItsChildren(t *testing.T) {
+	rules := load(t, map[string]string{
+		"ruleset/decoders/a.xml": testDecoders,
+		"ruleset/rules/a.yml":    "title: a\nyields_to: 20\nlogsource: {product: linux}\ndetection: {s: purge, condition: s}\n",
+		"ruleset/rules/a.xml": `<group name="g,">
+			<rule id="1" level="0"><category>syslog</category><description>all</description></rule>
+			<rule id="20" level="12"><if_sid>1</if_sid><match>purge all</match><description>older</description></rule>
+			<rule id="21" level="0"><if_sid>20</if_sid><match>nightly</match><description>silence</description></rule></group>`,
+	}, ruleset.Settings{})
+	w := newSigmaEngine(t, rules, Options{}).Worker()
+	for text, want := range map[string]int{"purge all": 0, "purge all nightly": 0, "purge some": 1} {
+		var e event.Event
+		mustSucceed(t, e.Parse("1:/a:Mar  3 08:15:02 db1 backup: "+text, time.Now(), "m"))
+		if v, findings := w.Analyse(&e, false); len(findings) != want {
+			t.Errorf("%s: got %d findings beside %+v, want %d", text, len(findings), v.Rule, want)
+		}
+	}
+}
+
 func TestSigma_CountsItselfIfTheMasterDoesNot(t *testing.T) {
 	c := correlationCases[0]
 	w := newSigmaEngine(t, sigmaRuleset(t, c.correlations...), Options{Share: func([]byte) { t.Error("shared") }, IsShared: func() bool { return false }}).Worker()

@@ -36,6 +36,7 @@ type Worker struct {
 	scanned  bool      // found is up to date
 	texts    texts
 	matched  uint       // counts the rules that have matched
+	fired    *rule.Rule // nil until the walk is settled
 	parent   *rule.Rule // parent of the rule that fired
 	mark     int        // level of the last frequency rule that reached its threshold with this event, or 0
 	earlier  []string   // texts for Verdict.Earlier
@@ -166,7 +167,8 @@ func (w *Worker) beginWalk() {
 	w.progress.hasCounted, w.progress.isStale = false, false
 	w.candidates = w.candidates[:0] // a panic during an earlier event may have left entries
 	w.login = loginState{}
-	w.parent, w.mark, w.earlier, w.previous = nil, 0, w.earlier[:0], nil
+	w.fired, w.parent = nil, nil
+	w.mark, w.earlier, w.previous = 0, w.earlier[:0], nil
 }
 
 // evaluate applies the rules. The caller has set w.scanned for this event.
@@ -195,6 +197,7 @@ func (w *Worker) walk() *rule.Rule {
 
 // settle counts a result of walk, and returns its verdict.
 func (w *Worker) settle(fired *rule.Rule) event.Verdict {
+	w.fired = fired
 	if fired == nil {
 		return w.verdict()
 	}

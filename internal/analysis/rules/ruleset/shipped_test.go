@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/alerts/mitre"
 	"testudo/internal/analysis/author/ruletest"
 	"testudo/internal/analysis/author/workspace"
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -94,11 +95,21 @@ func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
 			t.Errorf("rule %d has no test", r.ID)
 		}
 	}
+	for _, r := range ruletest.UntestedSigma(rules.Sigma, results) {
+		t.Errorf("the Sigma rule %s has no test", r.Name)
+	}
 }
 
 func TestShipped_TechniquesHaveNames(t *testing.T) {
 	_, rules := shipped(t)
+	var all []*event.Rule
 	for _, r := range rules.Rules.Rules {
+		all = append(all, &r.Rule)
+	}
+	for _, r := range rules.Sigma.Rules {
+		all = append(all, &r.Rule)
+	}
+	for _, r := range all {
 		for _, entry := range r.Mitre {
 			if name, tactics, _ := mitre.BuiltIn().Technique(entry.ID); name == "" || len(tactics) == 0 {
 				t.Errorf("rule %d names %s, which isn't in analysis/alerts/mitre/enterprise.tsv", r.ID, entry.ID)

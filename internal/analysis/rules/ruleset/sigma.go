@@ -12,6 +12,7 @@ import (
 
 	"testudo/internal/analysis/rules/list"
 	"testudo/internal/analysis/rules/sigma"
+	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/layout"
 )
 
@@ -49,7 +50,11 @@ func (s selection) sigmaFiles(home string) ([]string, error) {
 		if err != nil {
 			return nil, err
 		}
-		files = append(files, slices.DeleteFunc(found, s.isExcluded)...)
+		for _, file := range found {
+			if !s.isExcluded(file) && !homes.Superseded(home, file) {
+				files = append(files, file)
+			}
+		}
 	}
 	for i, file := range files {
 		files[i] = path.Clean(file)
@@ -59,7 +64,7 @@ func (s selection) sigmaFiles(home string) ([]string, error) {
 }
 
 // CompareSigma orders Sigma files for loading. Those in fewer directories come first, so a copy
-// in etc/rules replaces an imported rule.
+// in etc/rules replaces an imported rule. It also sorts before a shipped one.
 func CompareSigma(a, b string) int {
 	return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b))
 }
@@ -95,7 +100,7 @@ func (l *loading) sigma(lists map[string]*list.List) (set *sigma.Set, used []str
 		switch o.Cause {
 		case sigma.Replaced: // as intended, if the copy is the user's own
 			replacement, ok := fileOf[strings.ToLower(o.UUID)]
-			if ok && strings.Count(replacement, "/") == strings.Count(o.File, "/") {
+			if ok && !homes.HasShippedName(o.File) && strings.Count(replacement, "/") == strings.Count(o.File, "/") {
 				l.problems = append(l.problems, o.Problem())
 			}
 		case sigma.BrokenFile, sigma.Mistake:

@@ -66,6 +66,29 @@ func TestSigma_Files(t *testing.T) {
 	}
 }
 
+func TestSigma_ShippedRulesGiveWay(t *testing.T) {
+	const shipped, copied = "ruleset/rules/0600-testudo-a.yml", "etc/rules/mine.yml"
+	s := Settings{RuleDirs: []Dir{{Path: "ruleset/rules"}, {Path: "etc/rules"}}}
+	for other, want := range map[string][]string{
+		"etc/rules/notes.txt":                 {shipped},
+		copied:                                {copied},
+		"ruleset/rules/0010-rules_config.xml": nil,
+	} {
+		rule := sigmaRule("a", "windows", "f: a")
+		source, err := Read(newHome(t, map[string]string{shipped: rule, other: rule}), s)
+		check.Must(t, err)
+		l := loading{source: source}
+		set, _ := l.sigma(nil)
+		var got []string
+		for _, r := range set.Rules {
+			got = append(got, r.File)
+		}
+		if !slices.Equal(got, want) || len(l.problems) > 0 {
+			t.Errorf("beside %s: got %q and the problems %v, want %q", other, got, l.problems, want)
+		}
+	}
+}
+
 func TestReadSaved_Version1(t *testing.T) {
 	var text strings.Builder
 	archive := zip.NewWriter(&text)

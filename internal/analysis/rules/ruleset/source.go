@@ -75,6 +75,8 @@ func Shipped() (*Source, error) {
 	for _, name := range sorted.Keys(files) {
 		f := File{Name: name, Text: files[name]}
 		switch {
+		case IsSigma(name):
+			s.Sigma = append(s.Sigma, f)
 		case path.Ext(name) != ".xml":
 		case path.Dir(name) == layout.ShippedDecodersDir:
 			s.Decoders = append(s.Decoders, f)

@@ -3,6 +3,7 @@ package sigma
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -29,6 +30,10 @@ type Rule struct {
 
 	Counted []string // the ids and names of the rules that a correlation counts, as written
 	Filters []string // the file of each filter that applies to a detection
+
+	// YieldsTo lists XML rules that report the same thing. The detection raises no alert for an event
+	// that ends in one of them, or in a child of one.
+	YieldsTo []int
 
 	condition *node
 	needs     []field // the fields that the correlations above the rule read
@@ -133,6 +138,9 @@ func (l *loader) addRule(d *document) error {
 	if r.condition, err = l.detection(d.file, member(d.Node, "detection"), "timeframe"); err != nil {
 		return err
 	}
+	if r.YieldsTo, err = ruleIDs(member(d.Node, "yields_to")); err != nil {
+		return err
+	}
 	g := l.group(r.Logsource)
 	if g == nil {
 		return mistake(at, "no source delivers the logsource %s; add one in a mapping file", r.Logsource).because(Unmapped)
@@ -145,4 +153,16 @@ func (l *loader) addRule(d *document) error {
 	g.rules = append(g.rules, r)
 	l.activate(r)
 	return nil
+}
+
+// ruleIDs returns the ids of XML rules in a scalar or a list.
+func ruleIDs(n *yaml.Node) (ids []int, _ error) {
+	for _, item := range items(n) {
+		id, err := strconv.Atoi(item.Value)
+		if err != nil || id <= 0 || id >= FirstID {
+			return nil, mistake(item, "'yields_to' takes the ids of XML rules, such as 100010")
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
 }
