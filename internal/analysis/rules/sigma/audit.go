@@ -7,133 +7,310 @@ import (
 	"strings"
 )
 
-// auditField is a field of an audit record. The field "type" begins a record.
-type auditField struct {
-	name, value string
-	record      string // the record's type
+// auditRecord is one record of an audit event. An agent joins the records of an event in one line.
+type auditRecord struct {
+	kind   string // its type, such as SYSCALL
+	fields string
+}
+
+type auditField struct{ name, value string }
+
+// auditBuffers holds the slices that a matcher reuses for each audit event.
+type auditBuffers struct {
+	records   []auditRecord
+	fields    []auditField
+	arguments []string
 }
 
 // maxSearchedRecords is the number of records for which keywords search the whole event. In
 // later ones they search only the record, so that the time doesn't grow with the square.
 const maxSearchedRecords = 32
 
-// readAudit offers each record of an audit event, and then the event as a whole. An agent joins
-// the records of one event in one line.
+// readAudit offers each record of an audit event, then the event as a whole, and then what it implies.
 func (m *Matcher) readAudit() {
 	log := m.event.Log
-	if !strings.HasPrefix(log, "type=") && !strings.HasPrefix(log, "node=") || !strings.Contains(log, " msg=audit(") {
+	if !strings.HasPrefix(log, "type=") && !strings.HasPrefix(log, "node=") {
 		return
 	}
-	m.audit = parseAudit(m.audit[:0], log)
-	for rest, count := m.audit, 0; len(rest) > 0 && m.wants(auditRecordFormat); count++ {
-		end := 1 + slices.IndexFunc(rest[1:], func(f auditField) bool { return f.name == "type" })
-		if end == 0 {
-			end = len(rest)
+	m.audit.records = appendAuditRecords(m.audit.records[:0], log)
+	for i, r := range m.audit.records {
+		if !m.wants(auditRecordFormat) {
+			break
 		}
-		if count < maxSearchedRecords {
+		if i < maxSearchedRecords {
 			m.put(keywordsField, m.event.Line())
 		}
-		for _, f := range rest[:end] {
+		m.add("type", r.kind)
+		m.put(keywordsField, r.kind)
+		for _, f := range m.audit.parse(r) {
 			m.add(f.name, f.value)
 			m.put(keywordsField, f.value)
 		}
 		m.offer(auditRecordFormat)
-		rest = rest[end:]
 	}
-	if m.wants(auditEventFormat) {
+	if len(m.audit.records) > 0 && (m.wants(auditEventFormat) || m.wantsImplied()) {
 		m.readAuditEvent()
 	}
 }
 
+// systemCall is what an audit event says about its system call.
+type systemCall struct {
+	process
+	comm               string // the name of the program's link or script
+	arch, number, name string // only enriched logs have the name
+	a1, a2             string
+	hasFailed          bool
+}
+
 // readAuditEvent reads the system call, and what the other records say about it.
 func (m *Matcher) readAuditEvent() {
-	var arguments []string
-	var directory, file, user string
-	for _, f := range m.audit {
-		switch {
-		case f.record == "EXECVE" && isArgument(f.name):
-			arguments = append(arguments, f.value)
-		case f.record == "CWD" && f.name == "cwd":
-			directory = f.value
-		case f.record == "PATH" && f.name == "name":
-			if file = f.value; !strings.HasPrefix(file, "/") {
-				file = strings.TrimSuffix(directory, "/") + "/" + strings.TrimPrefix(file, "./")
+	call := systemCall{process: process{arguments: m.audit.arguments[:0]}}
+	for _, r := range m.audit.records {
+		switch r.kind {
+		case "SYSCALL", "CWD", "SOCKADDR":
+			m.add("type", r.kind)
+			for _, f := range m.audit.parse(r) {
+				m.add(f.name, f.value)
+				call.take(f)
 			}
-		case f.record == "PATH" && f.name == "nametype" && f.value == "CREATE":
-			m.add("TargetFilename", file)
-		case f.record == "SYSCALL" && f.name == "uid" && f.value == "0":
-			user = "root"
-		case f.record == "SYSCALL" && (f.name == "uid" || f.name == "UID"):
-			user = f.value
-		case f.record == "SYSCALL" && f.name == "SYSCALL" && f.value == "connect":
-			m.add("Initiated", "true")
-		}
-		if f.record == "SYSCALL" || f.record == "CWD" || f.record == "SOCKADDR" {
-			m.add(f.name, f.value)
+		case "EXECVE":
+			for _, f := range m.audit.parse(r) {
+				if isArgument(f.name) {
+					call.arguments = append(call.arguments, f.value)
+				}
+			}
+		case "PATH":
+			if r.hasNameType("CREATE") {
+				m.add("TargetFilename", call.resolve(r.value("name")))
+			}
 		}
 	}
-	m.add("User", user)
-	if arguments != nil {
-		command := strings.Join(arguments, " ")
-		m.add("CommandLine", command)
-		m.put(keywordsField, command)
+	m.audit.arguments = call.arguments
+	hasRun := len(call.arguments) > 0 && !call.hasFailed
+	if hasRun {
+		call.line = strings.Join(call.arguments, " ")
+		m.add("CommandLine", call.line)
+		m.put(keywordsField, call.line)
 	}
+	if call.name == "connect" {
+		m.add("Initiated", "true")
+	}
+	m.add("User", call.user)
+	m.addKnown("Program", programName(call.image))
 	m.put(keywordsField, m.event.Line())
 	m.offer(auditEventFormat)
+	if hasRun {
+		m.followReported(&call.process)
+	} else if !call.hasFailed {
+		m.readAuditWrites(&call)
+	}
 }
 
-func isArgument(name string) bool {
-	_, err := strconv.ParseUint(strings.TrimPrefix(name, "a"), 10, 32)
-	return err == nil && name[0] == 'a'
+func (c *systemCall) take(f auditField) {
+	switch f.name {
+	case "arch":
+		c.arch = f.value
+	case "syscall":
+		c.number = f.value
+	case "SYSCALL":
+		c.name = f.value
+	case "success":
+		c.hasFailed = f.value == "no"
+	case "a1":
+		c.a1 = f.value
+	case "a2":
+		c.a2 = f.value
+	case "pid":
+		c.id = f.value
+	case "auid":
+		c.logonID = f.value
+	case "uid", "UID":
+		c.user = f.value
+		if f.value == "0" {
+			c.user = "root"
+		}
+	case "comm":
+		c.comm = f.value
+	case "exe":
+		c.image = f.value
+	case "cwd":
+		c.directory = f.value
+	}
 }
 
-// encodedFields lists the fields whose values audit writes in hexadecimal unless they are in quotes.
-var encodedFields = []string{"acct", "cmd", "comm", "cwd", "data", "dir", "exe", "file", "key", "name", "ocomm", "path", "proctitle", "watch"}
+// openCalls names the calls that open a file, by architecture and number, for x86-64, x86 and arm64.
+var openCalls = map[[2]string]string{
+	{"c000003e", "2"}: "open", {"c000003e", "257"}: "openat", {"c000003e", "85"}: "creat",
+	{"40000003", "5"}: "open", {"40000003", "295"}: "openat", {"40000003", "8"}: "creat",
+	{"c00000b7", "56"}: "openat",
+}
 
-// auditSeparators are between fields. The second precedes the enriched ones, and a single quote
-// ends those that a program has written.
-const auditSeparators = " \x1d'\n"
+// opensForWriting reports whether the call opens a file with O_WRONLY or O_RDWR.
+func (c *systemCall) opensForWriting() bool {
+	name := c.name
+	if name == "" {
+		name = openCalls[[2]string{c.arch, c.number}]
+	}
+	var flags uint64
+	switch name {
+	case "creat":
+		return true
+	case "open":
+		flags, _ = strconv.ParseUint(c.a1, 16, 64)
+	case "openat":
+		flags, _ = strconv.ParseUint(c.a2, 16, 64)
+	}
+	const accessMode = 3
+	return flags&accessMode != 0
+}
 
-// parseAudit appends the fields of all records in a line.
-func parseAudit(fields []auditField, line string) []auditField {
-	record := ""
-	for line != "" {
-		end := strings.IndexAny(line, "="+auditSeparators)
-		if end < 0 {
-			break
-		}
-		name, isField := line[:end], line[end] == '='
-		if line = line[end+1:]; !isField || strings.HasPrefix(line, "'") {
-			continue
-		}
-		var value string
-		isQuoted := strings.HasPrefix(line, `"`)
-		if isQuoted {
-			value, line, _ = strings.Cut(line[1:], `"`)
-		} else {
-			if end = strings.IndexAny(line, auditSeparators); end < 0 {
-				end = len(line)
-			}
-			value, line = line[:end], line[end:]
-		}
-		if name == "type" && (!strings.HasPrefix(line, " msg=audit(") || value == record && record == "EXECVE") {
-			continue // no new record, or one that continues a long list of arguments
-		} else if name == "type" {
-			record = value
-		}
-		name, part, isPart := strings.Cut(name, "[") // a long argument comes as a1[0], a1[1] ...
-		if !isQuoted && (slices.Contains(encodedFields, name) || record == "EXECVE" && isArgument(name)) {
-			if decoded, err := hex.DecodeString(value); err == nil {
-				value = strings.ReplaceAll(string(decoded), "\x00", " ")
-			}
-		}
-		switch last := len(fields) - 1; {
-		case record == "" || name == "node" || name == "msg":
-		case isPart && part != "0]" && fields[last].name == name:
-			fields[last].value += value
-		default:
-			fields = append(fields, auditField{name, value, record})
+// readAuditWrites offers the file that a call creates, replaces or opens for writing.
+func (m *Matcher) readAuditWrites(call *systemCall) {
+	var file, source string
+	var title auditRecord
+	for _, r := range m.audit.records {
+		switch {
+		case r.kind == "PROCTITLE":
+			title = r
+		case r.kind != "PATH" || strings.Contains(r.fields, " mode=04"): // a directory
+		case r.hasNameType("CREATE"), r.hasNameType("NORMAL") && call.opensForWriting():
+			file = r.value("name")
+		case r.hasNameType("DELETE") && source == "":
+			source = call.resolve(r.value("name"))
 		}
 	}
+	if file != "" {
+		m.implied, call.line = 0, title.value("proctitle")
+		m.offerWrite(&call.process, programName(call.comm), file, source)
+	}
+}
+
+// appendAuditRecords appends the records of a line: [node=NAME ]type=TYPE msg=audit(ID): FIELDS.
+func appendAuditRecords(records []auditRecord, line string) []auditRecord {
+	start := 0 // of the last record's fields
+	for at := 0; ; {
+		// The search is for the bracket, since few other places have one.
+		bracket := strings.IndexByte(line[at:], '(')
+		if bracket < 0 {
+			return records
+		}
+		before, isHeader := strings.CutSuffix(line[:at+bracket], " msg=audit")
+		at += bracket + 1
+		if !isHeader {
+			continue
+		}
+		header := strings.LastIndexAny(before, " \n\x1d") + 1
+		kind, isHeader := strings.CutPrefix(before[header:], "type=")
+		if !isHeader || header < start {
+			continue
+		}
+		if last := len(records) - 1; last >= 0 {
+			if kind == "EXECVE" && records[last].kind == kind {
+				continue // it continues a long list of arguments
+			}
+			records[last].fields = line[start:header]
+		}
+		start = at
+		records = append(records, auditRecord{kind, line[start:]})
+	}
+}
+
+func (r auditRecord) hasNameType(nameType string) bool {
+	_, rest, _ := strings.Cut(r.fields, "nametype=")
+	return strings.HasPrefix(rest, nameType)
+}
+
+// value returns the value of one field, or "".
+func (r auditRecord) value(name string) string {
+	for rest := r.fields; rest != ""; {
+		var f auditField
+		if f, rest = cutAuditField(rest, false); f.name == name {
+			return f.value
+		}
+	}
+	return ""
+}
+
+// parse returns the fields of a record. They are valid until the next call.
+func (b *auditBuffers) parse(r auditRecord) []auditField {
+	fields, hasArguments := b.fields[:0], r.kind == "EXECVE"
+	for rest := r.fields; rest != ""; {
+		var f auditField
+		f, rest = cutAuditField(rest, hasArguments)
+		isPart := false
+		if strings.HasSuffix(f.name, "]") { // a long argument comes as a1[0], a1[1] ...
+			isPart = !strings.HasSuffix(f.name, "[0]")
+			f.name, _, _ = strings.Cut(f.name, "[")
+		}
+		switch last := len(fields) - 1; {
+		case f.name == "" || f.name == "node" || f.name == "msg" || f.name == "type" && strings.HasPrefix(rest, " msg=audit("):
+		case isPart && last >= 0 && fields[last].name == f.name:
+			fields[last].value += f.value
+		default:
+			fields = append(fields, f)
+		}
+	}
+	b.fields = fields
 	return fields
+}
+
+// isAuditSeparator has the bytes between fields. 0x1d precedes the enriched ones, and single
+// quotes enclose those that a program has written.
+var isAuditSeparator = [256]bool{' ': true, 0x1d: true, '\'': true, '\n': true}
+
+// cutAuditField returns the first field of a text that isn't empty, and the rest. The field has
+// no name if the text begins with something else.
+func cutAuditField(text string, hasArguments bool) (f auditField, rest string) {
+	if isAuditSeparator[text[0]] {
+		text = text[1:]
+	}
+	end := 0
+	for end < len(text) && text[end] != '=' && !isAuditSeparator[text[end]] {
+		end++
+	}
+	if end == len(text) || text[end] != '=' {
+		return f, text[end:]
+	}
+	f.name, rest = text[:end], text[end+1:]
+	if strings.HasPrefix(rest, `"`) {
+		f.value, rest, _ = strings.Cut(rest[1:], `"`)
+		return f, rest
+	}
+	for end = 0; end < len(rest) && !isAuditSeparator[rest[end]]; {
+		end++
+	}
+	f.value, rest = rest[:end], rest[end:]
+	name := f.name
+	if hasArguments {
+		name, _, _ = strings.Cut(name, "[")
+	}
+	if isEncoded(name) || hasArguments && isArgument(name) {
+		f.value = decodeAuditValue(f.value)
+	}
+	return f, rest
+}
+
+// isEncoded reports whether audit writes a field's value in hexadecimal unless it is in quotes.
+func isEncoded(name string) bool {
+	switch name {
+	case "acct", "cmd", "comm", "cwd", "data", "dir", "exe", "file", "key", "name", "ocomm", "path", "proctitle", "watch":
+		return true
+	}
+	return false
+}
+
+func decodeAuditValue(value string) string {
+	if strings.HasPrefix(value, "(") { // as in key=(null)
+		return value
+	}
+	decoded, err := hex.DecodeString(value)
+	if err != nil {
+		return value
+	}
+	return strings.ReplaceAll(string(decoded), "\x00", " ")
+}
+
+// isArgument reports whether a name is a0, a1 and so on.
+func isArgument(name string) bool {
+	return len(name) > 1 && name[0] == 'a' && !slices.ContainsFunc([]byte(name[1:]), func(c byte) bool { return c < '0' || c > '9' })
 }

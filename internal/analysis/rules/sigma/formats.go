@@ -22,10 +22,12 @@ const (
 	sysmonFormat
 	auditRecordFormat
 	auditEventFormat
+	processFormat
+	writeFormat
 	formatCount
 )
 
-var formatNames = [formatCount]string{"windows", "json", "log", "sysmon-linux", "auditd", "auditd-event"}
+var formatNames = [formatCount]string{"windows", "json", "log", "sysmon-linux", "auditd", "auditd-event", "linux-process", "linux-write"}
 
 // read offers the records of the current event to the sources, both with and without its envelope.
 func (m *Matcher) read() {
@@ -70,6 +72,7 @@ func (m *Matcher) readEvent() {
 		m.readSysmon()
 	}
 	m.readAudit()
+	m.readCommand()
 }
 
 func (m *Matcher) readWindows(values []event.DynamicField) {
@@ -298,6 +301,7 @@ func (m *Matcher) readURL(url string) {
 
 // readSysmon reads the XML that Sysmon for Linux writes to syslog.
 func (m *Matcher) readSysmon() {
+	var p process
 	for tag := range strings.SplitSeq(m.event.Log, "<") {
 		name, value, _ := strings.Cut(tag, ">")
 		if quoted, isData := strings.CutPrefix(name, `Data Name="`); isData {
@@ -308,6 +312,9 @@ func (m *Matcher) readSysmon() {
 		value = html.UnescapeString(value)
 		m.add(name, value)
 		m.put(keywordsField, value)
+		p.takeSysmon(name, value)
 	}
+	m.addKnown("Program", programName(p.image))
 	m.offer(sysmonFormat)
+	m.followReported(&p)
 }

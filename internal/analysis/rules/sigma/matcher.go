@@ -36,7 +36,8 @@ type Matcher struct {
 
 	found        match.Set
 	path         []byte // path of the current member of a JSON document
-	audit        []auditField
+	audit        auditBuffers
+	implied      int    // the records that the event's process has implied; see maxImplied
 	joinedValues []byte // joined values of a Windows event, for keywords
 	gaveUp       bool   // a pattern has reached its limit
 

@@ -122,7 +122,9 @@ sources:
   - {logsource: {product: linux, category: network_connection}, format: auditd-event, when: {Initiated: true, laddr|exists: true}, fields: *process}
   - {logsource: {product: linux, category: process_creation}, format: sysmon-linux, when: {EventID: 1}}
   - {logsource: {product: linux, category: network_connection}, format: sysmon-linux, when: {EventID: 3}}
-  - {logsource: {product: linux, category: file_event}, format: sysmon-linux, when: {EventID: 11}}
+  - {logsource: [{product: linux, category: file_event}, {product: linux, category: file_write}], format: sysmon-linux, when: {EventID: 11}}
+  - {logsource: {product: linux, category: process_creation}, format: linux-process}
+  - {logsource: {product: linux, category: file_write}, format: linux-write}
   - {logsource: {product: linux}, format: auditd-event}
   - {logsource: {product: linux}, format: log, when: [_program|exists: true, _location|endswith: _history]}
   - {logsource: {product: linux, service: syslog}, format: log, when: {_program|exists: true}}
