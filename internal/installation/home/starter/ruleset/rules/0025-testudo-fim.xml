@@ -8,6 +8,78 @@
     <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
   </rule>
 
+  <!-- New files through which intruders come back. Rule 550 reports changes to existing ones. -->
+  <rule id="97910" level="12">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">^/etc/ld\.so\.preload$</field>
+    <description>$(file) was added, which forces a library into every program.</description>
+    <info>Means: A library is now forced into every program, which is how rootkits hide.</info>
+    <info>Check: Read /etc/ld.so.preload, and ask the administrators whether a product needs it.</info>
+    <info>Do: If not, disconnect the host and reinstall it, because its own tools can't be trusted any more.</info>
+    <mitre><id>T1574.006</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97911" level="8">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">^/etc/sudoers\.d/(?!README$)[^./]+$</field>
+    <description>New rules for sudo were added in $(file).</description>
+    <mitre><id>T1548.003</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97912" level="7">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">^(?:/etc/cron\.(?:d|hourly|daily|weekly|monthly)|/var/spool/cron(?:/crontabs)?)/(?!tmp\.|\.placeholder$)[^/]+$</field>
+    <field name="file" negate="yes" type="pcre2">\.(?:dpkg-\w+|ucf-\w+|rpmnew|rpmsave|swp)$|~$</field>
+    <description>A scheduled job was added in $(file).</description>
+    <mitre><id>T1053.003</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97913" level="8">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">/authorized_keys2?$</field>
+    <description>Keys for logging in were added in $(file).</description>
+    <mitre><id>T1098.004</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97914" level="8">
+    <if_sid>554</if_sid>
+    <field name="perm" type="pcre2">^..[sS]</field>
+    <field name="file" negate="yes" type="pcre2">^/(?:s?bin|usr/s?bin)/(?:at|crontab|exim4|fusermount3?|mount\.(?:cifs|nfs)|new[gu]idmap|ntfs-3g|pkexec|pppd|sudo)$|^/(?:snap|usr/lib(?:exec)?)/</field>
+    <field name="file" negate="yes" type="pcre2">\.dpkg-\w+$</field>
+    <description>The new program $(file) runs with its owner's rights.</description>
+    <mitre><id>T1548.001</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97915" level="7">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">/security/pam_\w+\.so$</field>
+    <description>The module $(file) for checking logins was added.</description>
+    <mitre><id>T1556.003</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97916" level="7">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">^/etc/(?:rc\.local|ssh/sshrc|profile\.d/[^/]+\.sh|update-motd\.d/[\w-]+|systemd/system/(?!snap\.|dbus-)[^/]+\.(?:service|timer))$</field>
+    <description>$(file) was added, which runs at boot or at a login.</description>
+    <mitre><id>T1543.002</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
+  <rule id="97917" level="8">
+    <if_sid>554</if_sid>
+    <field name="file" type="pcre2">^(?:/usr)?/s?bin/\.[^/]+$</field>
+    <field name="perm" type="pcre2">^..x</field>
+    <description>The hidden program $(file) was added.</description>
+    <mitre><id>T1564.001</id></mitre>
+    <group>syscheck_entry_added,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
   <rule id="550" level="7">
     <category>ossec</category>
     <decoded_as>syscheck_integrity_changed</decoded_as>

@@ -37,6 +37,14 @@
     <group>pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
   </rule>
 
+  <rule id="97918" level="8">
+    <if_sid>5402, 5403, 5407</if_sid>
+    <regex type="pcre2"> ; ENV=(?:[^;]* )?LD_(?:PRELOAD|AUDIT)=</regex>
+    <description>sudo: $(srcuser) forced a library into a command of $(dstuser).</description>
+    <mitre><id>T1574.006</id></mitre>
+    <group>pci_dss_10.2.2,nist_800_53_AC.6,hipaa_164.312.b,</group>
+  </rule>
+
   <rule id="5401" level="5">
     <if_sid>5400</if_sid>
     <field name="reason">^\d+ incorrect password attempt</field>
@@ -49,6 +57,9 @@
     <if_sid>5401</if_sid>
     <field name="reason" type="pcre2">^(?:[3-9]|\d\d+) </field>
     <description>sudo: $(srcuser) gave three or more wrong passwords.</description>
+    <info>Means: Somebody who is logged in tried to become root without knowing the account's password.</info>
+    <info>Check: Ask the account's owner whether they mistyped it.</info>
+    <info>Do: If not, end the account's sessions, and replace its password and SSH keys.</info>
     <mitre><id>T1548.003</id></mitre>
     <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
   </rule>
@@ -80,6 +91,9 @@
     <if_sid>5401, 5405, 5406, 98030</if_sid>
     <regex type="pcre2">^ *(?:www-data|apache|nginx|wwwrun|tomcat) : </regex>
     <description>sudo: the web server's account $(srcuser) tried to gain privileges.</description>
+    <info>Means: The web server's account tried to use sudo, so somebody probably runs commands through a website.</info>
+    <info>Check: Look in the web server's log for the requests of that second, and for new files in its directories.</info>
+    <info>Do: If no application explains it, take the site offline, remove the planted files, and update it.</info>
     <mitre><id>T1548.003</id></mitre>
     <group>pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -24,6 +24,9 @@
     <if_sid>5902</if_sid>
     <field name="uid">^0$</field>
     <description>User $(dstuser) was created with the user id of root.</description>
+    <info>Means: A new account has all rights of root, under a name that doesn't show it.</info>
+    <info>Check: Ask the administrators whether they created it.</info>
+    <info>Do: If not, remove the account, disconnect the host, and reinstall it.</info>
     <mitre><id>T1136.001</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -54,6 +57,9 @@
     <if_sid>5904</if_sid>
     <regex type="pcre2">' UID from '\d+' to '0'$</regex>
     <description>$(dstuser) got the user id of root.</description>
+    <info>Means: An existing account now has all rights of root, under a name that doesn't show it.</info>
+    <info>Check: Ask the administrators whether they changed it.</info>
+    <info>Do: If not, lock the account, disconnect the host, and reinstall it.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -62,6 +68,9 @@
     <if_sid>5904</if_sid>
     <regex type="pcre2">' shell from '\S*/(?:nologin|false)' to '\S*sh'$</regex>
     <description>$(dstuser) had no login shell and got one.</description>
+    <info>Means: An account that was meant for a service can now be used to log in.</info>
+    <info>Check: Ask the administrators, and see whether it also got a password or an SSH key.</info>
+    <info>Do: If nobody knows the change, undo it, and treat the host as broken into.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -100,6 +109,14 @@
     <if_sid>2960</if_sid>
     <field name="group">^root$|^docker$|^lxd$|^disk$|^shadow$</field>
     <description>$(dstuser) joined the privileged group $(group).</description>
+    <mitre><id>T1098</id></mitre>
+    <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
+  </rule>
+
+  <rule id="97919" level="8">
+    <program_name>^gpasswd$</program_name>
+    <regex type="pcre2">^members of group (?:sudo|wheel|admin|root|docker|lxd|disk|shadow) set by </regex>
+    <description>The members of a privileged group were replaced.</description>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

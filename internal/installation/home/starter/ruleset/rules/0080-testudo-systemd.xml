@@ -93,6 +93,9 @@
     <if_sid>40700</if_sid>
     <match>^Reached target emergency|^Reached target rescue</match>
     <description>systemd: the system is in emergency or rescue mode.</description>
+    <info>Means: The host hasn't started normally, and its console may offer a shell of root.</info>
+    <info>Check: Find out whether an administrator chose this mode, and read journalctl -xb for a failed disk or mount.</info>
+    <info>Do: Repair the cause and reboot; if somebody unknown was at the console, change the password of root.</info>
     <group>service_availability,</group>
   </rule>
 

@@ -56,6 +56,9 @@
     <if_sid>2830</if_sid>
     <field name="command" type="pcre2">\b(?:curl|wget) [^;]*[^|]\| *(?:/\S+/)?(?:ba|da)?sh\b</field>
     <description>cron: a job of $(dstuser) pipes a download into a shell.</description>
+    <info>Means: A scheduled job runs whatever an address on the network sends, as malware does to come back.</info>
+    <info>Check: Find the job with crontab -l or in /etc/cron.d, and ask whether somebody knows the address.</info>
+    <info>Do: If not, remove the job, end the programs that it started, and find out how the account was taken.</info>
     <mitre><id>T1053.003</id><id>T1105</id></mitre>
     <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

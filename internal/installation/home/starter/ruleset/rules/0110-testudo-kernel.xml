@@ -58,6 +58,9 @@
     <if_sid>5100</if_sid>
     <match>Out of memory: Kill</match>
     <description>Kernel: no memory left; $(process) was killed.</description>
+    <info>Means: The host ran out of memory, and the kernel ended a program to go on.</info>
+    <info>Check: See whether that program runs again, and which one uses the memory.</info>
+    <info>Do: Restart it, and limit the program that grew, or give the host more memory.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -72,6 +75,9 @@
     <if_sid>5100</if_sid>
     <match>: module verification failed</match>
     <description>Kernel: the module $(module) has no trusted signature.</description>
+    <info>Means: Code that the distribution hasn't signed now runs in the kernel, which may be a driver or a rootkit.</info>
+    <info>Check: Look the module up with modinfo, and ask whether somebody installed such a driver.</info>
+    <info>Do: If not, disconnect the host and reinstall it, because its own tools can't be trusted any more.</info>
     <mitre><id>T1547.006</id></mitre>
   </rule>
 
@@ -107,6 +113,9 @@
     <if_sid>5100</if_sid>
     <match>): Remounting filesystem read-only|): forced readonly|Shutting down filesystem</match>
     <description>Kernel: a file system stopped accepting writes after an error.</description>
+    <info>Means: A file system has an error and takes no more data, so programs on it will fail.</info>
+    <info>Check: Read the kernel's messages before this one, and the disk's state with smartctl.</info>
+    <info>Do: Save what you can, replace a failing disk, and repair the file system while it isn't mounted.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -114,6 +123,9 @@
     <if_sid>5100</if_sid>
     <match>Kernel panic - not syncing|kernel BUG at |BUG: unable to handle |BUG: kernel NULL pointer</match>
     <description>Kernel: panic or internal error.</description>
+    <info>Means: The kernel hit an internal error, through a bug, failing hardware or, rarely, an attack.</info>
+    <info>Check: Read the kernel's next messages for the driver and the program that were involved.</info>
+    <info>Do: Reboot into an updated kernel, and test the memory if it happens again.</info>
     <group>service_availability,</group>
   </rule>
 

@@ -26,6 +26,9 @@
     <field name="audit.type">^DAEMON_START$|^DAEMON_RESUME$</field>
     <field name="audit.res">^failed$</field>
     <description>Audit: auditd failed to start.</description>
+    <info>Means: The host doesn't record which programs run, because auditd can't start.</info>
+    <info>Check: Read journalctl -u auditd, and see whether the disk is full.</info>
+    <info>Do: Correct the cause, and start auditd.</info>
     <group>audit_daemon,service_availability,nist_800_53_AU.5,</group>
   </rule>
 
@@ -33,6 +36,9 @@
     <if_sid>80700</if_sid>
     <field name="audit.type">^DAEMON_END$</field>
     <description>Audit: auditd stopped.</description>
+    <info>Means: The host no longer records which programs run.</info>
+    <info>Check: See whether an update or an administrator stopped auditd, and whether it runs again.</info>
+    <info>Do: If nobody did, start it, and treat the host as broken into.</info>
     <mitre><id>T1562.001</id></mitre>
     <group>audit_daemon,service_availability,pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
@@ -58,6 +64,9 @@
     <if_sid>80700</if_sid>
     <field name="audit.type">^DAEMON_ABORT$</field>
     <description>Audit: auditd gave up after an error.</description>
+    <info>Means: The host no longer records which programs run, because auditd met an error.</info>
+    <info>Check: Read journalctl -u auditd, and see whether the disk of /var/log/audit is full.</info>
+    <info>Do: Correct the cause, and start auditd.</info>
     <group>audit_daemon,service_availability,nist_800_53_AU.5,</group>
   </rule>
 
@@ -73,6 +82,9 @@
     <match> audit_enabled=0 old=1 </match>
     <field name="audit.res">^1$</field>
     <description>Audit: auditing was switched off.</description>
+    <info>Means: Somebody with the rights of root told the kernel to stop recording.</info>
+    <info>Check: Ask the administrators whether they ran auditctl -e 0.</info>
+    <info>Do: If not, turn it on with auditctl -e 1, and treat the host as broken into.</info>
     <mitre><id>T1562.001</id></mitre>
     <group>audit_configuration,pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
@@ -82,6 +94,9 @@
     <field name="audit.prom">^256$</field>
     <field name="audit.dev" negate="yes" type="pcre2">$GUEST_PORT</field>
     <description>Audit: $(audit.dev) captures all traffic.</description>
+    <info>Means: A program reads all traffic on this network interface, including passwords that aren't encrypted.</info>
+    <info>Check: Find out whether an administrator ran tcpdump, or set up a bridge or a sensor.</info>
+    <info>Do: If not, find the program with ss -0p, end it, and treat the host as broken into.</info>
     <mitre><id>T1040</id></mitre>
     <group>audit_anom,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -104,6 +119,9 @@
     <if_sid>80700</if_sid>
     <field name="audit.type">^ANOM_ABEND$</field>
     <description>Audit: $(audit.exe) crashed.</description>
+    <info>Means: A program crashed, mostly through a bug, but sometimes through an attempt to take it over.</info>
+    <info>Check: See whether it crashes repeatedly, and whether it can be reached from the network.</info>
+    <info>Do: Update the program, and if requests from one address cause the crashes, block that address.</info>
     <group>audit_anom,</group>
   </rule>
 
@@ -156,6 +174,9 @@
     <if_sid>80700</if_sid>
     <field name="audit.type">^MAC_STATUS$</field>
     <description>SELinux: enforcing changed from $(audit.old_enforcing) to $(audit.enforcing).</description>
+    <info>Means: SELinux, which limits what a hijacked program can do, was turned off or on.</info>
+    <info>Check: Run getenforce, and ask the administrators whether they changed it.</info>
+    <info>Do: Turn it on with setenforce 1, and if nobody knows about it, treat the host as broken into.</info>
     <mitre><id>T1562.001</id></mitre>
     <group>audit_selinux,</group>
   </rule>
@@ -164,6 +185,9 @@
     <if_sid>80700</if_sid>
     <field name="audit.type">SELINUX_ERR$</field>
     <description>SELinux: internal error in $(audit.op).</description>
+    <info>Means: SELinux met a situation that its policy doesn't provide for.</info>
+    <info>Check: Run ausearch -m SELINUX_ERR to see which program caused it.</info>
+    <info>Do: Update the policy's package, and restore that program's labels with restorecon.</info>
     <group>audit_selinux,</group>
   </rule>
 

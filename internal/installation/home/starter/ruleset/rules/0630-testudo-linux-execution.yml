@@ -160,7 +160,9 @@ detection:
     - Program: [whoami, w, who, last, lastlog, ifconfig, arp]
     - {Program: id, CommandLine|re: '^\S+$'}
     - {Program: uname, CommandLine|endswith: ' -a'}
-    - {Program: [cat, head, tail, less, more, getent], CommandLine|endswith: [passwd, /etc/group, /etc/issue, /etc/crontab]}
+    - {Program: [cat, head, tail, less, more, getent], CommandLine|endswith: [passwd, /etc/group, /etc/issue, /etc/crontab, /wp-config.php, .env]}
+    - {Program: ps, CommandLine|endswith: [' aux', ' auxf', ' -ef']}
+    - {Program: ip, CommandLine|endswith: [' a', ' addr', ' neigh']}
     - {Program: [netstat, ss], CommandLine|re: ' -\w*p'}
     - {Program: ls, CommandLine|re: ' /(?:home|root)?/?$'}
     - {Program: sudo, CommandLine|endswith: ' -l'}
@@ -191,7 +193,12 @@ detection:
   administrator:
     - ParentImage|endswith: /sudo
     - {LogonId|gte: 1000, LogonId|lt: 4294967295}
-  condition: service and tool and not administrator
+  root_shell:
+    Program: [sh, bash, dash, ash, ksh, zsh, su]
+    ParentImage|endswith: /sudo
+    ParentUser: [www-data, apache, nginx, wwwrun, tomcat]
+    CommandLine|re: '^\S+(?: -[il]?)?$'
+  condition: (service and tool and not administrator) or root_shell
 advice:
   means: A server's account did what only a person at a keyboard needs, so somebody probably controls the server.
   check: Look in the server's log for the requests of that second, and for new files in its directories.

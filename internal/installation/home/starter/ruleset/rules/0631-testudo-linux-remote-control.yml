@@ -103,10 +103,13 @@ level: medium
 tags: [attack.t1572, attack.t1090.001]
 logsource: {product: linux, category: process_creation}
 detection:
-  tunnel:
+  ssh:
     Program: [ssh, autossh]
-    CommandLine|re: ' -[46ACfgNnqTtv]*(?:R ?(?:\S*:)?\d+(?::\S+:\d+)?|D ?(?:\S+:)?\d+)(?: |$)'
-  condition: tunnel
+  reverse:
+    CommandLine|re: ' -[46ACfgNnqTtv]*R ?\S*\d:\S+:\d+(?: |$)'
+  proxy:
+    CommandLine|re|all: [' -[46ACfgNnqTtv]*[RD] ?(?:\S+:)?\d+(?: |$)', ' -[46ACfgnqTtv]*N']
+  condition: ssh and (reverse or proxy)
 advice:
   means: An SSH connection forwards other connections, so that the firewall doesn't see them.
   check: Ask whoever uses the account whether they opened it, and whose the other host is.
@@ -184,7 +187,12 @@ detection:
   hidden_copy:
     Program: [scp, rsync, rclone]
     CommandLine|re: ' (?:/dev/shm/|(?:/var)?/tmp/\.)\S+ \S+:| mega\w*:'
-  condition: upload or sharing_site or stream or stream_over_http or file or raw_socket or hidden_copy
+  bare_address:
+    Program: [curl, scp]
+    CommandLine|re|all:
+      - '(?:@|://)(?!(?:10|127|192\.168|172\.(?:1[6-9]|2\d|3[01]))\.)\d+\.\d+\.\d+\.\d+'
+      - '^\S*curl .*(?:-T |--upload-file |[ =]@)(?!-|\S+\.json)|^\S*scp .* ?/tmp/\S+\.(?:tar|tgz|gz|zip|7z|sql) '
+  condition: bare_address or upload or sharing_site or stream or stream_over_http or file or raw_socket or hidden_copy
 advice:
   means: Data left this host by a way that backups rarely take and thieves often do.
   check: Look at the file and the address in the command, and ask whoever uses the account.

@@ -10,12 +10,12 @@ logsource: {product: linux, category: process_creation}
 detection:
   reader:
     Program: [cat, tac, head, tail, less, more, nl, strings, base64, xxd, od, hexdump, cp, dd, scp, rsync, tar, zip, grep, egrep, awk, gawk, mawk, cut, sort, python, perl]
-    CommandLine|re: '[ ="'']/etc/(?:g?shadow-?|security/opasswd)(?:[ "'']|$)'
+    CommandLine|re: '(?<!--exclude)[ ="'']/etc/(?:g?shadow-?|security/opasswd)(?:[ "'']|$)'
   redirected:
     Redirection: </etc/shadow
   database:
     Program: getent
-    CommandLine|endswith: [' shadow', ' shadow root']
+    CommandLine|re: '^\S+ shadow(?: root)?$'
   tells_no_hash:
     - {Program: [grep, egrep], CommandLine|re: '^\S+ -\w*[qc]'}
     - {Program: [awk, gawk, mawk], CommandLine|re: '\$2 ?==.*\{ ?print \$1\b[^$]*$'}
@@ -165,8 +165,8 @@ detection:
   request:
     Program: [curl, wget]
     CommandLine|contains: [/iam/security-credentials, /service-accounts/default/token, /metadata/identity/oauth2/token]
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: request and not update
+  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
+  condition: request and not system
 advice:
   means: Somebody fetched the token with which this host acts in your cloud account.
   check: Find out whether one of your scripts does that, and look in the cloud's log for its use from other addresses.

@@ -1,5 +1,4 @@
 # Linux: commands with which intruders make themselves permanent. 0640 has the files that they write.
-# The selection "update" stands for packages' scripts and system services: auditd or Sysmon reports them as root in /.
 
 title: A script added a scheduled job
 id: b2a666c5-b8ff-4aa0-81e0-e73caf98c716
@@ -57,8 +56,8 @@ detection:
     Program: [chpasswd, passwd]
     PipedFrom: [echo, printf]
     ParentCommandLine|re: 'root:|passwd (?:--stdin )?root'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (removed or root) and not update
+  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
+  condition: (removed or root) and not system
 advice:
   means: Somebody may now log in with a password that you don't know, or without any.
   check: Ask the administrators whether they made the change.
@@ -77,8 +76,8 @@ detection:
   operand:
     Program: [gpasswd, adduser]
     CommandLine|re: '^\S+ (?:-a )?\w\S* (?:sudo|wheel|root)$'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (option or operand) and not update
+  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
+  condition: (option or operand) and not system
 advice:
   means: The account can now do everything on this host.
   check: Ask the administrators whether they meant to give it these rights.
@@ -95,8 +94,8 @@ detection:
     Program: insmod
   installed:
     CommandLine|re: '^\S+ (?:/usr)?/lib/modules/(?!.*\.\./)'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: load and not (installed or update)
+  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
+  condition: load and not (installed or system)
 advice:
   means: Code that no package has installed now runs in the kernel, where it can hide files and processes.
   check: Ask the administrators whether they built this driver.
@@ -127,7 +126,7 @@ logsource: {product: linux, category: process_creation}
 detection:
   unit_text:
     Program: [sh, bash, dash, ash, ksh, zsh]
-    CommandLine|re: 'ExecStart=(?:/dev/shm/|(?:/var)?/tmp/|[^\n]*(?:/dev/tcp/|\| ?(?:ba)?sh\b))'
+    CommandLine|re: '(?:ExecStart=|RUN\+="|Invoke \{ ?")(?:/dev/shm/|(?:/var)?/tmp/|[^\n]*(?:/dev/tcp/|\| ?(?:ba)?sh\b))'
   unit_file:
     Program: systemctl
     CommandLine|re: ' (?:enable|link) (?:--now )?(?:/dev/shm/|(?:/var)?/tmp/)'

@@ -15,7 +15,7 @@ detection:
     - {Program: [service, rc-service, chkconfig], CommandLine|re: ' (?:auditd|r?syslog|syslog-ng|systemd-journald|wazuh-agent|ossec|apparmor|fail2ban|falco|falcon-sensor|osqueryd|sysmon|mdatp|clamav-daemon|elastic-agent|auditbeat|aegis) (?:stop|off)'}
     - {Program: [auditd, rsyslog, apparmor, wazuh-control, ossec-control], CommandLine|endswith: [' stop', ' teardown']}
   killed:
-    Program: [pkill, killall]
+    Program: [kill, pkill, killall]
     CommandLine|re: '^(?!.*(?:HUP|USR| -[01] )).* (?:auditd|r?syslogd?|syslog-ng|wazuh|ossec|falco|osqueryd|sysmon|clamd|fail2ban)'
   update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
   condition: (systemctl or init_script or killed) and not update
@@ -131,8 +131,7 @@ detection:
   journal:
     Program: journalctl
     CommandLine|re: '--vacuum-(?:time[ =]\d(?:s\w*|m|min)?|size[ =][01]K?)(?: |$)'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (eraser or in_directory or overwritten or edited or all_files or journal) and not update
+  condition: eraser or in_directory or overwritten or edited or all_files or journal
 advice:
   means: Somebody destroyed the record of logins and commands, as intruders do to cover their tracks.
   check: Ask the administrators, and read this host's alerts of the hours before.

@@ -1,5 +1,4 @@
 # Linux: destroying data and backups, and mining.
-# The selection "update" stands for packages' scripts and system services: auditd or Sysmon reports them as root in /.
 
 title: A program that mines cryptocurrency ran
 id: 93bb911b-36d1-4839-a5f9-028321e2e56b
@@ -58,8 +57,7 @@ detection:
   find:
     Program: find
     CommandLine|re: '^\S+ /(?:home|srv|data|var/www)?/? (?:-type f )?(?:-delete|-exec (?:rm|shred))'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (rm or find) and not update
+  condition: rm or find
 advice:
   means: Somebody deleted data that the host or its users can't do without.
   check: Ask the administrators whether they are retiring the host or its database.

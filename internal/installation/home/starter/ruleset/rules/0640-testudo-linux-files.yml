@@ -186,16 +186,22 @@ filter:
     Program: [dpkg, rpm, dnf, dnf5, dnf-3, dnf-automatic, yum, zypper, pacman, apk, packagekitd, snapd, cloud-init, puppet, chef-client, cinc-client, salt-minion, salt-call, cf-agent]
   ansible:
     - SourceFilename|contains: [/.ansible_tmp, /ansible-tmp-]
-    - {Program: [python, platform-python], CommandLine|contains: /AnsiballZ_}
+    - {Program: python, CommandLine|contains: /AnsiballZ_}
   # The file gets its real name later, or never.
   draft:
     - TargetFilename|endswith: [.dpkg-new, .dpkg-tmp, .dpkg-dist, .dpkg-old, .rpmnew, .rpmsave, .swp, .swx, .tmp, '~', /4913]
     - {Program: sed, TargetFilename|re: '/sed\w{6}$'}
     - TargetFilename|contains: /.ansible_tmp
-  # Packages' scripts and services run as root in /. A server that was taken over has another name.
+    - {Program: [python, rpm], TargetFilename|re: ';[\da-f]{8}$'}
+  # Services and packages' scripts run as root in /. Only the former have no login user.
+  system:
+    CurrentDirectory: /
+    User: root
+    LogonId: 4294967295
+    TargetFilename|neq: /etc/ld.so.preload
   update:
     CurrentDirectory: /
     User: root
     ProcessId|exists: true
-    TargetFilename|neq: /etc/ld.so.preload
-  condition: manager or ansible or draft or update
+    TargetFilename|endswith|neq: [/ld.so.preload, /authorized_keys, /etc/passwd, /etc/shadow]
+  condition: manager or ansible or draft or system or update
