@@ -13,8 +13,9 @@ type WindowsValues interface {
 	//     children of <EventData>, and the leaves of <UserData>, by their element names.
 	//   - Message, if the event has a rendered message.
 	//
-	// The slice and its strings are valid until the decoder gets the next event.
-	Values() []DynamicField
+	// Unless isWanted is nil, it chooses the values by their names. The slice is valid until the next
+	// call, and its strings until the decoder gets the next event.
+	Values(isWanted func(name string) bool) []DynamicField
 }
 
 // TextSource builds the text of an event on demand.

@@ -59,7 +59,7 @@ func (g *guard) decode(t *testing.T, agent string, kind byte, text string) error
 		t.Errorf("the event of agent %s became one of %s", agent, e.AgentID)
 	}
 	if e.Windows != nil {
-		for _, f := range e.Windows.Values() {
+		for _, f := range e.Windows.Values(nil) {
 			if len(f.Value) > 6*len(text) { // no byte grows by more than an escape
 				t.Errorf("the value of %.40q has %d bytes", f.Name, len(f.Value))
 			}

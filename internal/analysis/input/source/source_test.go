@@ -27,7 +27,7 @@ func parse(t testing.TB, message string) *event.Event {
 
 type noValues struct{}
 
-func (noValues) Values() []event.DynamicField { return nil }
+func (noValues) Values(func(string) bool) []event.DynamicField { return nil }
 
 func TestTable_IdentifiesSources(t *testing.T) {
 	const web = "1:[007] (web) any->"

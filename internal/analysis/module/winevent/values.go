@@ -14,8 +14,10 @@ import (
 type values struct {
 	xml     *document
 	message *message
-	list    []event.DynamicField // empty until Values is called
+	list    []event.DynamicField // the result of Values
 	buffer  buffer
+
+	isWanted func(name string) bool // the argument of Values
 }
 
 func (v *values) reset(xml *document, m *message) {
@@ -30,10 +32,8 @@ var leading = [...]string{"EventID", "Channel", "Computer", "Provider_Name"}
 const maxSystemName = 64
 
 // Values implements event.WindowsValues.
-func (v *values) Values() []event.DynamicField {
-	if len(v.list) > 0 {
-		return v.list
-	}
+func (v *values) Values(isWanted func(name string) bool) []event.DynamicField {
+	v.list, v.isWanted = v.list[:0], isWanted
 	v.xml.inBlocks("System", v.addSystem)
 	v.moveLeading()
 	v.xml.inBlocks("EventData", v.addData)
@@ -44,14 +44,18 @@ func (v *values) Values() []event.DynamicField {
 			}
 		}
 	}
-	if v.message.hasText {
+	if v.message.hasText && v.wants("Message") {
 		v.list = append(v.list, event.DynamicField{Name: "Message", Value: v.message.text})
 	}
 	return v.list
 }
 
+func (v *values) wants(name string) bool { return v.isWanted == nil || v.isWanted(name) }
+
 func (v *values) add(name, text string) {
-	v.list = append(v.list, event.DynamicField{Name: name, Value: v.resolve(text)})
+	if v.wants(name) {
+		v.list = append(v.list, event.DynamicField{Name: name, Value: v.resolve(text)})
+	}
 }
 
 func (v *values) addSystem(e *element) {

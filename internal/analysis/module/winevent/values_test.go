@@ -29,12 +29,20 @@ func TestValues(t *testing.T) {
 	}
 	for range 2 {
 		var got []string
-		for _, f := range e.Windows.Values() {
+		for _, f := range e.Windows.Values(nil) {
 			got = append(got, f.Name+"="+f.Value)
 		}
 		if !slices.Equal(got, want) || err != nil {
 			t.Errorf("got  %q, %v\nwant %q", got, err, want)
 		}
+	}
+}
+
+func TestValues_OnlyTheWantedOnes(t *testing.T) {
+	e, err := decode(t, `<System><EventID>7</EventID><Level>4</Level></System><EventData><Data Name='A'>1</Data><Data Name='B'>2</Data></EventData>`)
+	got := e.Windows.Values(func(name string) bool { return name == "EventID" || name == "B" })
+	if want := []event.DynamicField{{Name: "EventID", Value: "7"}, {Name: "B", Value: "2"}}; !slices.Equal(got, want) || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 
@@ -46,7 +54,7 @@ func TestValues_RecordedEvents(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := map[string]string{}
-		for _, f := range e.Windows.Values() {
+		for _, f := range e.Windows.Values(nil) {
 			got[strings.ReplaceAll(f.Name, " ", "")] = f.Value
 		}
 		for name, want := range c.Fields {
@@ -68,7 +76,7 @@ func TestDecode_AllocatesNothing(t *testing.T) {
 		e.Reset()
 		e.Log = processCreation
 		d.Decode(t.Context(), e)
-		e.Windows.Values()
+		e.Windows.Values(nil)
 		e.BuildText()
 	}); n != 0 {
 		t.Errorf("got %v allocations", n)
@@ -91,6 +99,6 @@ func BenchmarkDecode(b *testing.B) {
 		})
 	}
 	run("fields", func(*event.Event) {})
-	run("and values", func(e *event.Event) { e.Windows.Values() })
+	run("and values", func(e *event.Event) { e.Windows.Values(nil) })
 	run("and text", (*event.Event).BuildText)
 }

@@ -97,7 +97,7 @@ func TestDecode_RepeatedPrefixIsLimited(t *testing.T) {
 	e := &event.Event{Log: `{"Event":"<Event><System><` + name + strings.Repeat(" a=''", 2000) + `/></System>` +
 		`<UserData><` + name + `>` + strings.Repeat("<a>1</a>", 2000) + `</` + name + `></UserData></Event>"}`}
 	_, err := d.Decode(t.Context(), e)
-	e.Windows.Values()
+	e.Windows.Values(nil)
 	if len(d.win.names)+len(d.values.buffer) > 2*event.MaxFieldBytes || e.Cut != event.CutFields || err != nil {
 		t.Errorf("got %d and %d bytes, cut %b, %v", len(d.win.names), len(d.values.buffer), e.Cut, err)
 	}
@@ -113,7 +113,7 @@ func TestDecode_BothPathsAgree(t *testing.T) {
 			}
 			e.BuildText()
 		}
-		if usual.Full != other.Full || !slices.Equal(usual.Windows.Values(), other.Windows.Values()) {
+		if usual.Full != other.Full || !slices.Equal(usual.Windows.Values(nil), other.Windows.Values(nil)) {
 			t.Errorf("got  %s\nand  %s", usual.Full, other.Full)
 		}
 	}

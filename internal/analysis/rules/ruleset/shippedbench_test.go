@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/home"
@@ -30,7 +31,7 @@ func BenchmarkShipped(b *testing.B) {
 	}
 	for _, mix := range []string{
 		eventmix.Logs, eventmix.JSON, "sshd:1", "sudo:1", "noise:1", "web:1", "suricata:1", "cloudtrail:1",
-		"app:1",
+		"app:1", "sysmon:1", "security:1", "powershell:1",
 	} {
 		b.Run(mix, func(b *testing.B) { compareRulesets(b, mix, sets) })
 	}
@@ -96,12 +97,16 @@ func compareRulesets(b *testing.B, mix string, sets []*ruleset.Ruleset) {
 // costOf returns the nanoseconds that a worker takes for each message.
 func costOf(b *testing.B, w *engine.Worker, messages []string) float64 {
 	var e event.Event
+	windows := winevent.New()
 	start := time.Now()
 	for _, message := range messages {
 		if err := e.Parse(message, start, "m"); err != nil {
 			b.Fatal(err)
 		}
-		w.Process(&e)
+		if e.Kind == 'f' {
+			_, _ = windows.Decode(b.Context(), &e) // the generated events are valid
+		}
+		w.Analyse(&e, e.Decoder != nil)
 	}
 	return float64(time.Since(start)) / float64(len(messages))
 }

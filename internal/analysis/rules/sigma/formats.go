@@ -46,7 +46,7 @@ func (m *Matcher) readEvent() {
 	e := m.event
 	if e.Windows != nil {
 		if m.wants(windowsFormat) {
-			m.readWindows(e.Windows.Values())
+			m.readWindows(e.Windows.Values(m.isWanted))
 		}
 		return
 	}
@@ -82,7 +82,7 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 		} else {
 			m.add(v.Name, v.Value)
 		}
-		if isSysmon && v.Name == "Message" { // it only repeats the values
+		if !m.set.hasKeywords || isSysmon && v.Name == "Message" { // Sysmon's message only repeats the values
 			continue
 		}
 		m.joinedValues = append(m.joinedValues, v.Value...)

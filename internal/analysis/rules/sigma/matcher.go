@@ -40,15 +40,27 @@ type Matcher struct {
 	joinedValues []byte // joined values of a Windows event, for keywords
 	gaveUp       bool   // a pattern has reached its limit
 
+	isWanted func(name string) bool // chooses the values of a Windows event; nil for all
+
 	inquiry *inquiry // nil outside of Explain
 }
 
 // Matcher returns a new matcher.
 func (s *Set) Matcher() *Matcher {
-	return &Matcher{
+	m := &Matcher{
 		set: s, record: record{numbers: s.names.numbers, values: make([][]text, len(s.names.keys))},
 		marks: make([]uint8, s.marks), triggered: make([]uint8, len(s.Rules)+len(slices.Concat(s.sources[:]...))),
 	}
+	if !s.hasKeywords {
+		m.isWanted = m.needs
+	}
+	return m
+}
+
+// needs reports whether the rules or the sources read the value of a Windows event.
+func (m *Matcher) needs(name string) bool {
+	_, isUsed := m.number(name)
+	return isUsed || name == "Channel"
 }
 
 // Match returns the detections that match a decoded event, in the order of Set.Rules. The result

@@ -112,6 +112,7 @@ func (l *loader) test(key, values *yaml.Node) (*node, error) {
 	} else if m.position == whole && m.kind == "" {
 		m.position = anywhere
 	}
+	l.hasKeywords = l.hasKeywords || field == keywordsField
 	l.hasAnchoredKeywords = l.hasAnchoredKeywords || field == keywordsField && m.position != anywhere
 	newNode := func(op operator) *node { return &node{op: op, field: field, key: key.Value, line: key.Line} }
 	var nodes []*node

@@ -32,6 +32,7 @@ type Set struct {
 	Warnings rulexml.Problems // about active rules
 	Filters  []Filter
 
+	hasKeywords         bool // some rule searches whole events
 	hasAnchoredKeywords bool // some keyword may care where a value begins or ends
 
 	names   names
