@@ -180,7 +180,7 @@ func (m *Matcher) readAuditWrites(call *systemCall) {
 		}
 	}
 	if file != "" {
-		m.implied, call.line = 0, title.value("proctitle")
+		call.line = title.value("proctitle")
 		m.offerWrite(&call.process, programName(call.comm), file, source)
 	}
 }
@@ -243,7 +243,7 @@ func (b *auditBuffers) parse(r auditRecord) []auditField {
 			f.name, _, _ = strings.Cut(f.name, "[")
 		}
 		switch last := len(fields) - 1; {
-		case f.name == "" || f.name == "node" || f.name == "msg" || f.name == "type" && strings.HasPrefix(rest, " msg=audit("):
+		case f.name == "" || f.name == "node" || f.name == "msg" || f.name == "type":
 		case isPart && last >= 0 && fields[last].name == f.name:
 			fields[last].value += f.value
 		default:

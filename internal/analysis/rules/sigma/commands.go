@@ -14,7 +14,6 @@ func (m *Matcher) readCommand() {
 	if d == nil || d.Name != "sudo" && d.Name != "cron" || !m.wantsImplied() {
 		return
 	}
-	m.implied = 0
 	if d.Name == "sudo" {
 		m.readSudo()
 	} else {

@@ -74,9 +74,10 @@ func (q *inquiry) look(m *Matcher, g *group) {
 		q.groups[g.rules[0].Logsource] = len(g.rules)
 		return
 	}
-	if q.matched || !slices.Contains(g.rules, q.rule) {
+	if q.matched || !slices.Contains(g.rules, q.rule) || slices.Contains(m.silenced, q.rule) {
 		return
 	}
+	m.isSilenced(q.rule) // for the records that this one implies
 	if q.matched = m.holds(q.rule.condition); q.matched {
 		q.reasons, q.values = nil, m.fields(q.wanted) // drop the reasons of earlier records
 	}

@@ -46,6 +46,7 @@ func (m *Matcher) read() {
 
 func (m *Matcher) readEvent() {
 	e := m.event
+	m.implied, m.silenced = 0, m.silenced[:0]
 	if e.Windows != nil {
 		if m.wants(windowsFormat) {
 			m.readWindows(e.Windows.Values(m.isWanted))

@@ -37,9 +37,10 @@ type Matcher struct {
 	found        match.Set
 	path         []byte // path of the current member of a JSON document
 	audit        auditBuffers
-	implied      int    // the records that the event's process has implied; see maxImplied
-	joinedValues []byte // joined values of a Windows event, for keywords
-	gaveUp       bool   // a pattern has reached its limit
+	implied      int     // the records that the event's process has implied; see maxImplied
+	silenced     []*Rule // see isSilenced
+	joinedValues []byte  // joined values of a Windows event, for keywords
+	gaveUp       bool    // a pattern has reached its limit
 
 	isWanted func(name string) bool // chooses the values of a Windows event; nil for all
 
@@ -149,7 +150,7 @@ func (m *Matcher) apply(g *group) {
 	for _, number := range m.find(&g.index) {
 		r := m.set.Rules[number]
 		m.gaveUp = false
-		if m.run(m.set.starts[number]) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
+		if !m.isSilenced(r) && m.run(m.set.starts[number]) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
 			m.matches = append(m.matches, Match{r, m.fields(r.needs)})
 		}
 		if m.gaveUp {

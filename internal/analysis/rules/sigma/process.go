@@ -2,6 +2,7 @@ package sigma
 
 import (
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -23,7 +24,8 @@ type process struct {
 
 // Bounds of what one event implies.
 const (
-	maxImplied      = 256 // processes and written files
+	maxImplied      = 1000    // processes and written files
+	impliedBytes    = 8 << 10 // each counts once more for so many bytes of its command lines
 	maxImpliedDepth = 12
 	maxPipedFrom    = 8
 )
@@ -58,7 +60,6 @@ func (p *process) resolve(file string) string {
 
 // followReported offers what a process implies that auditd or Sysmon has reported.
 func (m *Matcher) followReported(p *process) {
-	m.implied = 0
 	if len(p.arguments) == 0 || !m.wantsImplied() {
 		return
 	}
@@ -84,8 +85,11 @@ func (m *Matcher) start(p *process) string {
 	if !m.mayImply(p) {
 		return ""
 	}
+	inherited := len(m.silenced)
 	m.offerProcess(p)
-	return m.follow(p)
+	program := m.follow(p)
+	m.silenced = m.silenced[:inherited]
+	return program
 }
 
 // follow is like start for a process that has been offered.
@@ -154,9 +158,32 @@ func (m *Matcher) followText(p process, text string) {
 	}
 }
 
+// linuxProcesses is the logsource whose records imply further ones.
+var linuxProcesses = Logsource{Product: "linux", Category: "process_creation"}
+
+// isSilenced reports whether a filter drops the rule's match of the current process, or has dropped
+// that of a process which implies it. A silence would otherwise have to name each implied process.
+func (m *Matcher) isSilenced(r *Rule) bool {
+	if r.Filters == nil || r.Logsource != linuxProcesses {
+		return false
+	}
+	if slices.Contains(m.silenced, r) {
+		return true
+	}
+	unfiltered := r.condition
+	for range r.Filters {
+		unfiltered = unfiltered.children[0]
+	}
+	if !m.holds(unfiltered) || m.holds(r.condition) {
+		return false
+	}
+	m.silenced = append(m.silenced, r)
+	return true
+}
+
 // mayImply counts one more record of the event, and reports whether it is within the bounds.
 func (m *Matcher) mayImply(p *process) bool {
-	m.implied++
+	m.implied += 1 + (len(p.line)+len(p.parentLine))/impliedBytes
 	if m.implied > maxImplied || p.depth > maxImpliedDepth {
 		m.event.NoteGaveUp("Sigma's reader of command lines")
 		return false

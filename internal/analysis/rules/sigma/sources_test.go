@@ -29,6 +29,29 @@ func windows(channel string, id int, data ...string) string {
 	return "f:EventChannel:" + strings.TrimSpace(text.String())
 }
 
+// execve returns an agent's message for a program that root runs in /srv.
+func execve(success, exe string, arguments ...string) string {
+	var fields strings.Builder
+	for i, argument := range arguments {
+		fmt.Fprintf(&fields, " a%d=%X", i, argument)
+	}
+	return fmt.Sprintf(`1:x:type=SYSCALL msg=audit(1.5:7): success=%s pid=2 uid=0 exe=%q type=EXECVE msg=audit(1.5:7):%s type=CWD msg=audit(1.5:7): cwd="/srv"`,
+		success, exe, &fields)
+}
+
+// openat returns an agent's message for a script that opens /etc/a.
+func openat(success, flags string) string {
+	return fmt.Sprintf(`1:x:type=SYSCALL msg=audit(1.5:7): arch=c000003e syscall=257 success=%s a2=%s comm="ufw" exe="/usr/bin/python3.11" `+
+		`type=PATH msg=audit(1.5:7): name="/etc/a" mode=0100644 nametype=NORMAL type=PROCTITLE msg=audit(1.5:7): proctitle=610062`, success, flags)
+}
+
+const (
+	process = "product: linux, category: process_creation"
+	write   = "product: linux, category: file_write"
+	sudo    = "1:x:Mar  1 10:00:00 h sudo:      ann : "
+	cron    = "1:x:Mar  1 10:00:00 h CRON[1]: (ann) CMD ("
+)
+
 const (
 	sysmon = "Microsoft-Windows-Sysmon/Operational"
 	audit  = `1:/var/log/audit/audit.log:node=h type=SYSCALL msg=audit(1.5:7): syscall=59 a0=55d ppid=1 pid=2 auid=1000 uid=33 exe="/usr/bin/sh"` + "\x1d" +
@@ -76,6 +99,41 @@ var sourceCases = [][]string{
 	{
 		`1:x:Mar  1 10:00:00 h sysmon: <Event><System><EventID>1</EventID></System><EventData><Data Name="CommandLine">a &amp;&amp; b</Data><Data Name="User"/></EventData></Event>`,
 		"product: linux, category: process_creation", "{CommandLine: 'a && b', User: ''}",
+	},
+	{execve("no", "/usr/bin/id", "id"), process, "!{Image: /usr/bin/id}"},
+	{execve("yes", "/usr/bin/nc.openbsd", "nc", "-l"), process, "{Image: /usr/bin/nc.openbsd, Program: nc}", "{Image: /usr/bin/nc, CommandLine: nc -l, User: root}"},
+	{execve("yes", "/usr/bin/busybox", "sh", "-c", "id"), process, "{Program: id, ParentImage: /usr/bin/sh, ProcessId: null}"},
+	{execve("yes", "/usr/bin/dash", "false-name", "-c", "id"), process, "{Program: id}"},
+	{execve("yes", "/usr/bin/python3.11", "python3", "-I", "/usr/sbin/ufw", "disable"), process, "{Program: python}", "{Image: /usr/sbin/ufw, ProcessId: 2}"},
+	{execve("yes", "/usr/bin/bash", "bash", "a.sh", "-c", "id"), process, "{Image: /srv/a.sh}", "!{Program: id}"},
+	{execve("yes", "/usr/bin/sudo", "sudo", "id"), process, "{Program: sudo}", "!{Program: id}"},
+	{
+		sudo + `TTY=pts/0 ; PWD=/srv ; USER=root ; COMMAND=/opt/a#040b 'it\'s #0121' c\\d`, process,
+		`{Image: /opt/a b, CommandLine: "/opt/a b it's \n1 c\\d", User: root, ParentUser: ann, CurrentDirectory: /srv, ParentImage: /usr/bin/sudo}`,
+	},
+	{sudo + "PWD=/ ; USER=root ; COMMAND=/bin/sh -c id; uname -a", process, "{CommandLine: uname -a}"},
+	{sudo + "command not allowed ; PWD=/ ; USER=root ; COMMAND=/bin/id", process, "!{Program: id}"},
+	{sudo + "PWD=/ ; USER=root ; COMMAND=list /bin/id", process, "!{CommandLine|contains: id}"},
+	{sudo + "(command continued) /tmp/a b; id'", process, "{Program: id}", "{CommandLine|contains: /tmp/a b}", "!{Image: /tmp/a}"},
+	{
+		cron + `cd /tmp && A=1 nice -n 5 ./a "b c" 2>&1 >>log | sudo -u ann tee x)`, process, "{Image: /bin/sh, User: ann, ParentImage: /usr/sbin/cron}",
+		"{Image: /tmp/a, CommandLine: ./a b c}", "{Program: nice, Redirection: '>>/tmp/log'}", "{Image: /tee, PipedFrom: a, User: null}",
+	},
+	{cron + "if a; then echo 'b; c' \"$(d `e`)\"; fi # f; g)", process, "{Program: a}", "{Program: d}", "{Program: e}", "!{Program: [c, f, g, fi]}"},
+	{execve("yes", "/bin/sh", "sh", "-ec", "cat <<E\nid\nE\nls"), process, "{Program: ls}", "!{Program: [id, E]}"},
+	{
+		cron + "cd /etc; echo >a; cp /tmp/b cron.d; sed -i s/x/y/ c; sed s/x/y/ d; curl -so e u; cat <f)", write, "{TargetFilename: /etc/a, Program: echo}",
+		"{TargetFilename: /etc/cron.d/b}", "{TargetFilename: /etc/c}", "{TargetFilename: /etc/e}", "!{TargetFilename: [/etc/d, /etc/f, /tmp/b]}",
+	},
+	{cron + "echo >/etc/a)", "product: linux, category: file_event", "!{TargetFilename: /etc/a}"},
+	{openat("yes", "441"), write, "{TargetFilename: /etc/a, Program: ufw, CommandLine: a b}"},
+	{openat("yes", "441"), "product: linux, category: file_event", "!{TargetFilename: /etc/a}"},
+	{openat("yes", "80000"), write, "!{TargetFilename: /etc/a}"},
+	{openat("no", "441"), write, "!{TargetFilename: /etc/a}"},
+	{
+		`1:x:type=SYSCALL msg=audit(1.5:7): syscall=82 type=PATH msg=audit(1.5:7): name="/a+" nametype=DELETE ` +
+			`type=PATH msg=audit(1.5:7): name="/a" nametype=DELETE type=PATH msg=audit(1.5:7): name="/a" nametype=CREATE`,
+		write, "{TargetFilename: /a, SourceFilename: /a+}",
 	},
 	{"1:x:Mar  1 10:00:00 h sshd[1]: fatal: bad string", "product: linux, service: sshd", "[bad string]"},
 	{`1:x:Mar  1 10:00:00 h bash[1]: {"eventType":1,"published":1} ; evil.sh`, "product: linux", "[evil.sh]"},
@@ -127,17 +185,22 @@ const shopSource = "sources: [{logsource: {product: shop}, format: json, when: {
 // sourceWorker returns a worker with the shipped decoders, and a Sigma rule for each selection
 // of sourceCases. Its title is the case's index and the selection.
 func sourceWorker(t testing.TB) *engine.Worker {
-	dir := t.TempDir()
-	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false)
-	check.Must(t, err)
-	source, err := ruleset.Read(dir, ruleset.Settings{})
-	check.Must(t, err)
 	text := shopSource
 	for i, c := range sourceCases {
 		for _, selection := range c[2:] {
 			text += fmt.Sprintf("---\ntitle: %q\nlogsource: {%s}\ndetection: {s: %s, condition: s}\n", fmt.Sprint(i, selection), c[1], strings.TrimPrefix(selection, "!"))
 		}
 	}
+	return workerWith(t, text)
+}
+
+// workerWith returns a worker with the shipped decoders and one Sigma file.
+func workerWith(t testing.TB, text string) *engine.Worker {
+	dir := t.TempDir()
+	_, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false)
+	check.Must(t, err)
+	source, err := ruleset.Read(dir, ruleset.Settings{})
+	check.Must(t, err)
 	source.Sigma = []ruleset.File{{Name: "a.yml", Text: []byte(text)}}
 	rules, problems, err := source.Compile()
 	if err != nil || len(problems) > 0 {
