@@ -96,7 +96,7 @@
     <group>windows_logs,log_clearing_auditlog,pci_dss_10.2.6,hipaa_164.312.b,nist_800_53_AU.9,</group>
   </rule>
 
-  <rule id="63104" level="5">
+  <rule id="63104" level="9">
     <if_sid>60007</if_sid>
     <field name="win.system.eventID">^104$</field>
     <description>Windows: somebody cleared an event log.</description>

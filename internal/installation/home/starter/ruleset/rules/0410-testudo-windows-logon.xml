@@ -1,8 +1,9 @@
 <!--
   Product: Windows Security log
   Send: an agent's event channel `Security`, or JSON lines with `win.system` and `win.eventdata`
-  Detects: failed and good logons, also by Kerberos, NTLM and Remote Desktop; Kerberoasting; changes
-    of accounts, groups and policies; a cleared log
+  Detects: failed and good logons, also by Kerberos, NTLM and Remote Desktop; Kerberoasting, passed
+    hashes; changes of accounts, privileged groups and policies; attacks on Active Directory and its
+    certificates; harmful tasks; a cleared log
 -->
 <!--
   The Security log of Windows: logons and Kerberos.
@@ -84,7 +85,15 @@
     <group>authentication_success,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AU.2,tsc_CC6.1,</group>
   </rule>
 
-  <rule id="98704" level="6">
+  <rule id="97950" level="8">
+    <if_sid>98703</if_sid>
+    <field name="win.eventdata.ipAddress" type="pcre2">^(?:127\.|::1$)</field>
+    <description>Windows: $(win.eventdata.targetUserName) logged on through Remote Desktop from the computer itself, as through a tunnel.</description>
+    <mitre><id>T1572</id><id>T1021.001</id></mitre>
+    <group>authentication_success,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AU.2,tsc_CC6.1,</group>
+  </rule>
+
+  <rule id="98704" level="8">
     <if_sid>60106</if_sid>
     <field name="win.eventdata.logonType">^9$</field>
     <field name="win.eventdata.logonProcessName">^seclogo$</field>
@@ -164,6 +173,9 @@
     <if_matched_sid>60122</if_matched_sid>
     <same_field>win.eventdata.ipAddress</same_field>
     <description>Windows: $(win.eventdata.ipAddress) guesses passwords.</description>
+    <info>Means: One address tried many wrong names or passwords on this computer.</info>
+    <info>Check: Find out whose address it is, and whether a logon from it succeeded.</info>
+    <info>Do: If it is a stranger, block it, and keep Remote Desktop and file sharing off the internet.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -197,6 +209,9 @@
     <if_matched_sid>60131</if_matched_sid>
     <same_field>win.eventdata.ipAddress</same_field>
     <description>Windows: many Kerberos failures from $(win.eventdata.ipAddress).</description>
+    <info>Means: The domain controller refused many logons from one address.</info>
+    <info>Check: Look on that computer for a service or drive that still uses an old password.</info>
+    <info>Do: If there is none, or many accounts were tried, disconnect the computer.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -218,6 +233,9 @@
     <if_matched_sid>98707</if_matched_sid>
     <same_field>win.eventdata.targetUserName</same_field>
     <description>Windows: many NTLM failures for $(win.eventdata.targetUserName).</description>
+    <info>Means: Somebody tried many wrong passwords for one account.</info>
+    <info>Check: Ask its owner whether a device still uses an old password.</info>
+    <info>Do: If not, block the workstation that the event names, and give the account a long password.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -236,6 +254,9 @@
     <if_matched_sid>98709</if_matched_sid>
     <same_field>win.eventdata.targetUserName</same_field>
     <description>Windows: $(win.eventdata.targetUserName) collects RC4 service tickets, as in Kerberoasting.</description>
+    <info>Means: An account fetched many tickets from which the passwords of service accounts can be cracked.</info>
+    <info>Check: Find out whether a security scan runs from this address.</info>
+    <info>Do: If not, disable the account, and give the tickets' service accounts long new passwords.</info>
     <mitre>
       <id>T1558.003</id>
     </mitre>
