@@ -29,6 +29,7 @@
   <set name="aws.eventName" from="eventName" />
   <set name="aws.eventSource" from="eventSource" />
   <set name="aws.sourceIPAddress" from="sourceIPAddress" />
+  <set name="aws.userIdentity.type" from="userIdentity.type" />
   <set name="aws.errorCode" from="errorCode" />
   <set name="aws.errorMessage" from="errorMessage" />
   <set name="aws.requestParameters.policyArn" from="requestParameters.policyArn" />
@@ -49,6 +50,7 @@
   <set name="aws.eventName" from="detail.eventName" />
   <set name="aws.eventSource" from="detail.eventSource" />
   <set name="aws.sourceIPAddress" from="detail.sourceIPAddress" />
+  <set name="aws.userIdentity.type" from="detail.userIdentity.type" />
   <set name="aws.errorCode" from="detail.errorCode" />
   <set name="aws.errorMessage" from="detail.errorMessage" />
   <set name="aws.requestParameters.policyArn" from="detail.requestParameters.policyArn" />
@@ -304,7 +306,7 @@
   <set name="gcp.completedCall" from="gcp.call" />
 </decoder>
 
-<!-- GitHub's audit log. -->
+<!-- GitHub's audit log. The JSON decoder puts a raw record's "user", whom the change concerns, into dstuser. -->
 <decoder name="github">
   <refines>json</refines>
   <field name="integration">^github$</field>
@@ -317,6 +319,10 @@
   <field name="_document_id" />
   <field name="action" />
   <set name="srcip" from="actor_ip" />
+  <set name="github.user" from="dstuser" />
   <set name="dstuser" from="actor" />
   <set name="github.action" from="action" />
+  <set name="github.repo" from="repo" />
+  <set name="github.permission" from="permission" />
+  <set name="github.visibility" from="visibility" />
 </decoder>

@@ -12,7 +12,7 @@
 <var name="TASK_DATA">(?:programdata|appdata|appdata\\+(?:roaming|local))%?\\+(?:microsoft\\+(?:windows\\+)?)?[\w.-]+\.(?:exe|dll|scr|bat|cmd|ps1|vb[se]|jse?|wsf|hta)\b|appdata%?\\[^\s";]{0,200}\.(?:ps1|vb[se]|jse?|wsf|hta)\b</var>
 
 <!-- Code that is encoded, hidden or fetched: -->
-<var name="TASK_CODE">\s[-/]e(?:c|n[a-z]*)?\s+[a-z\d+/]{16}|\s-w(?:in)?\s+(?:h|1)|frombase64string|download(?:string|file|data)|\biex\b|invoke-expression|sockets\.tcpclient|\bmshta\b|scrobj|javascript:|-urlcache|bitsadmin.{0,80}/transfer</var>
+<var name="TASK_CODE">\s[-/]e(?:c|n|nc[a-z]*)?\s+[a-z\d+/]{16}|\s-w(?:in)?\s+(?:hid|[h1]\b)|frombase64string|download(?:string|file|data)|\biex\b|invoke-expression|sockets\.tcpclient|\bmshta\b|scrobj|javascript:|-urlcache|bitsadmin.{0,80}/transfer</var>
 
 <!-- A command whose output a remote tool collects, or that makes an account: -->
 <var name="TASK_REMOTE">\\temp\\+\w+\.tmp 2|\\127\.0\.0\.1\\|\bnet1?(?:\.exe)? (?:user|localgroup) .{0,120}/add</var>

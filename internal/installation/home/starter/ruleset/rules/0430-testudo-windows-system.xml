@@ -15,7 +15,7 @@
 <var name="SERVICE_PLACE">\\(?:temp|users\\+public|admin\$|perflogs|windows\\+tasks)\\|%(?:te?mp|public)%|recycle\.bin|(?:programdata|appdata|appdata\\+(?:roaming|local))%?\\+[\w.-]+\.(?:exe|bat|cmd|sys)\b|^\\?"?\\{2,}(?!systemroot\\|device\\)[\w-][\w.-]*\\</var>
 
 <!-- The helper of a tool for remote commands. Some copy it to the root of ADMIN$, with eight random letters as its name. -->
-<var name="SERVICE_REMOTE">psexesvc|paexec|remcomsvc|winexesvc|csexecsvc|^%systemroot%\\+(?-i:(?=[A-Z]*[a-z])(?=.[a-z]*[A-Z]))[a-z]{8}\.exe$</var>
+<var name="SERVICE_REMOTE">psexesvc|paexec|remcomsvc|winexesvc|csexecsvc|^(?:%systemroot%|c:\\+windows)\\+(?-i:(?=[A-Z]*[a-z])(?=.[a-z]*[A-Z]))[a-z]{8}\.exe$</var>
 
 <group name="windows,windows_system,">
   <rule id="61100" level="0">
