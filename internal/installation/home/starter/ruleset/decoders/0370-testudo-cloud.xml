@@ -306,7 +306,7 @@
   <set name="gcp.completedCall" from="gcp.call" />
 </decoder>
 
-<!-- GitHub's audit log. The JSON decoder puts a raw record's "user", whom the change concerns, into dstuser. -->
+<!-- GitHub's audit log. Depending on the release, the JSON decoder puts a raw record's "user", whom the change concerns, into dstuser. -->
 <decoder name="github">
   <refines>json</refines>
   <field name="integration">^github$</field>
@@ -319,7 +319,7 @@
   <field name="_document_id" />
   <field name="action" />
   <set name="srcip" from="actor_ip" />
-  <set name="github.user" from="dstuser" />
+  <set name="github.user" from="user, dstuser" />
   <set name="dstuser" from="actor" />
   <set name="github.action" from="action" />
   <set name="github.repo" from="repo" />

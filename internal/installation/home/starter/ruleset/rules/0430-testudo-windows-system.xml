@@ -1,11 +1,11 @@
 <!--
-  Product: Windows System log
-  Send: an agent's event channel `System`
+  Product: Windows System and Application logs
+  Send: an agent's event channels `System` and `Application`
   Detects: new and crashed services, those of intruders and remote tools, disabled security and backup
-    services, a cleared log, errors of the system
+    services, a cleared log, a copy of the directory's database, SQL Server's shell, errors
 -->
 <!--
-  The System log of Windows. Event ids are unique only within a provider.
+  The System and Application logs of Windows. Event ids are unique only within a provider.
 -->
 
 <!-- What a service hardly ever runs. A shell or a host for scripts: -->
@@ -173,5 +173,30 @@
     <field name="win.eventdata.imagePath" type="pcre2">(?i)anydesk|screenconnect|rustdesk|ateraagent|splashtop|meshagent|tacticalrmm|netsupport|\b(?:ngrok|cloudflared|chisel|frpc|plink|ncat|nc(?:64)?)\.exe</field>
     <description>Windows: the new service $(win.eventdata.serviceName) lets somebody in from outside.</description>
     <mitre><id>T1219</id><id>T1572</id></mitre>
+  </rule>
+</group>
+
+<group name="windows,windows_application,">
+  <rule id="97981" level="10">
+    <if_sid>60003</if_sid>
+    <field name="win.system.eventID">^325$</field>
+    <field name="win.system.providerName" type="pcre2">^ESENT$</field>
+    <field name="win.eventdata.data" type="pcre2">(?i)^(?!.*:\\+Windows\\+NTDS\\+ntds\.dit).*ntds\.dit</field>
+    <description>Windows: the database with all password hashes of the domain was copied.</description>
+    <info>Means: Whoever has this copy can log on as any user of the domain.</info>
+    <info>Check: Find out whether an administrator is setting up a domain controller, or made media for one.</info>
+    <info>Do: If not, change all passwords of the domain, and reset that of krbtgt twice.</info>
+    <mitre><id>T1003.003</id></mitre>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+  </rule>
+
+  <rule id="97982" level="9">
+    <if_sid>60003</if_sid>
+    <field name="win.system.eventID">^15457$</field>
+    <field name="win.system.providerName" type="pcre2">^MSSQL</field>
+    <field name="win.eventdata.data" type="pcre2">^(?:xp_cmdshell|Ole Automation Procedures), 0, 1$</field>
+    <description>Windows: SQL Server was allowed to run commands of the system.</description>
+    <mitre><id>T1505.001</id></mitre>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 </group>

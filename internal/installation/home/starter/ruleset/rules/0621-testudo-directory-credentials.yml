@@ -23,25 +23,6 @@ advice:
   check: Ask the account's owner whether a user's data was being recovered.
   do: If not, disable the account that did it, and treat the whole domain as broken into.
 ---
-title: A copy of the database with all password hashes was made
-id: c38f97d5-032b-46d0-a040-e648cebe70e9
-name: windows_directory_database_copied
-level: medium
-tags: [attack.t1003.003]
-logsource: {product: windows, service: application}
-detection:
-  created:
-    Provider_Name: ESENT
-    EventID: 325
-    Data|contains: ntds.dit
-  usual_place:
-    Data|contains: :\Windows\NTDS\ntds.dit
-  condition: created and not usual_place
-advice:
-  means: Whoever has this copy can log on as any user of the domain.
-  check: Find out whether an administrator made media for installing a domain controller.
-  do: If not, change all passwords of the domain, and reset that of krbtgt twice.
----
 title: A logon used the old kind of password hash although the account has better keys
 id: 1a2c56b5-a80a-4f19-8f7e-51b4c033837d
 name: windows_password_hash_overpassed

@@ -80,24 +80,3 @@ advice:
   means: Other computers can now reach every service of this one.
   check: Find out whether an administrator did it, or another firewall was installed.
   do: If not, turn it on again, and see who was logged on.
----
-title: SQL Server's option to run commands of the system was set
-id: 2ff857e5-7b9d-47f1-bfd1-c66a805bcb2e
-name: windows_sql_server_may_run_commands
-level: medium
-tags: [attack.t1505.001]
-logsource: {product: windows, service: application}
-detection:
-  option:
-    EventID: 15457
-    Provider_Name|startswith: MSSQL
-    Data|contains: [xp_cmdshell, Ole Automation Procedures]
-  # The old and the new value have no names, so only the English message or a joined list tells them apart.
-  turned_off:
-    - Message|contains: ' to 0.'
-    - Data|endswith: ', 0'
-  condition: option and not turned_off
-advice:
-  means: While the option is on, whoever administers the database can run any program on its server.
-  check: Ask the database's administrator whether a job needs this.
-  do: If not, turn the option off with sp_configure, and change the passwords of the database's administrators.
