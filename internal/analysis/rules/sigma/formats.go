@@ -199,14 +199,7 @@ var accepting = []string{"allow", "built", "pass", "permit"}
 func (m *Matcher) readLog() {
 	e := m.event
 	m.put(keywordsField, e.Line())
-	for field := range event.FieldCount {
-		if value, ok := e.Static.Get(field); ok {
-			m.add(field.Name(), value)
-		}
-	}
-	for _, f := range e.Dynamic {
-		m.add(f.Name, f.Value)
-	}
+	m.addDecoded()
 	if action, ok := e.Static.Get(event.Action); ok && e.Static.Has(event.DstIP) {
 		m.add("firewall.action", action)
 		if slices.ContainsFunc(accepting, func(word string) bool { return fold.HasPrefix(action, word) }) {
@@ -219,6 +212,19 @@ func (m *Matcher) readLog() {
 		m.readSquid()
 	}
 	m.offer(logFormat)
+}
+
+// addDecoded adds the fields that the decoders have found.
+func (m *Matcher) addDecoded() {
+	e := m.event
+	for field := range event.FieldCount {
+		if value, ok := e.Static.Get(field); ok {
+			m.add(field.Name(), value)
+		}
+	}
+	for _, f := range e.Dynamic {
+		m.add(f.Name, f.Value)
+	}
 }
 
 // readAccess reads an access log's line: HOST IDENT USER [TIME] "REQUEST" STATUS BYTES "REFERRER" "AGENT".

@@ -218,6 +218,7 @@ func (m *Matcher) offerWrite(p *process, program, file, source string) {
 
 func (m *Matcher) addProcess(p *process, program string) {
 	m.put(keywordsField, p.line)
+	m.addDecoded() // a silence names the fields of the alert
 	m.addKnown("Image", p.image)
 	m.addKnown("Program", program)
 	m.addKnown("CommandLine", p.line)

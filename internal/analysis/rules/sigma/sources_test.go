@@ -111,7 +111,7 @@ var sourceCases = [][]string{
 		sudo + `TTY=pts/0 ; PWD=/srv ; USER=root ; COMMAND=/opt/a#040b 'it\'s #0121' c\\d`, process,
 		`{Image: /opt/a b, CommandLine: "/opt/a b it's \n1 c\\d", User: root, ParentUser: ann, CurrentDirectory: /srv, ParentImage: /usr/bin/sudo}`,
 	},
-	{sudo + "PWD=/ ; USER=root ; COMMAND=/bin/sh -c id; uname -a", process, "{CommandLine: uname -a}"},
+	{sudo + "PWD=/ ; USER=root ; COMMAND=/bin/sh -c id; uname -a", process, "{CommandLine: uname -a, srcuser: ann, command|startswith: /bin/sh}"},
 	{sudo + "command not allowed ; PWD=/ ; USER=root ; COMMAND=/bin/id", process, "!{Program: id}"},
 	{sudo + "PWD=/ ; USER=root ; COMMAND=list /bin/id", process, "!{CommandLine|contains: id}"},
 	{sudo + "(command continued) /tmp/a b; id'", process, "{Program: id}", "{CommandLine|contains: /tmp/a b}", "!{Image: /tmp/a}"},

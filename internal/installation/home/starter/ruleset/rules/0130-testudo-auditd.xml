@@ -60,6 +60,32 @@
     <group>audit_daemon,pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
+  <!-- Updates restart auditd. A command that only stops it raises a Sigma rule's alert too. -->
+  <rule id="97920" level="1">
+    <if_sid>80700</if_sid>
+    <field name="audit.command">^systemctl$</field>
+    <regex type="pcre2"> a\d="(?:try-)?restart"(?: a\d+="[^" ]+")*? a\d+="auditd(?:\.service)?"</regex>
+    <description>Audit: a command restarts auditd.</description>
+  </rule>
+
+  <rule id="97921" level="5" frequency="2" timeframe="30">
+    <if_sid>80703</if_sid>
+    <if_matched_sid>97920</if_matched_sid>
+    <same_location/>
+    <same_field>testudo.host</same_field>
+    <field name="audit.pid">^1$</field>
+    <description>Audit: auditd stopped for a restart.</description>
+    <group>audit_daemon,pci_dss_10.2.6,hipaa_164.312.b,</group>
+  </rule>
+
+  <rule id="97922" level="5" frequency="2" timeframe="30">
+    <if_sid>98054</if_sid>
+    <if_matched_sid>97920</if_matched_sid>
+    <same_field>testudo.host</same_field>
+    <field name="unit">^auditd.service$</field>
+    <description>systemd: auditd stopped for a restart.</description>
+  </rule>
+
   <rule id="80704" level="10">
     <if_sid>80700</if_sid>
     <field name="audit.type">^DAEMON_ABORT$</field>
