@@ -99,6 +99,11 @@ sources:
       IntegrityLevel: MandatoryLabel
       LogonId: SubjectLogonId
       User: SubjectUserName
+  # With this service, a rule for processes also sees PowerShell's script blocks as command lines.
+  - logsource: {product: windows, category: process_creation, service: commands}
+    format: windows
+    when: {EventID: 4104, _channel: *powershell}
+    fields: {CommandLine: ScriptBlockText}
   - logsource: {category: antivirus}
     format: windows
     when: {EventID: [1006, 1007, 1008, 1009, 1010, 1011, 1012, 1015, 1017, 1018, 1019, 1115, 1116, 1117], _channel: *defender}
