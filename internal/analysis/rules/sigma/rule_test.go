@@ -4,6 +4,8 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/testkit/check"
 )
 
 const testSources = "sources: [{logsource: {product: test}, format: json}]"
@@ -86,6 +89,7 @@ func TestModifiers(t *testing.T) {
 		`f|re: '^a\d{2}(long|words)$'`:             {"a12long", "!A12long", "!a12longer"},
 		`f|re: '^.$'`:                              {"ä", "!ab"},
 		`f|re|i: 'äbcde'`:                          {"xÄBCDE"},
+		`f|re|i: 'tasks?'`:                         {"TASK", "ta\u017f\u212a", "!tusk"},
 		`f|re|m: '^b$'`:                            {"a\nb\nc"},
 		`f|re|s: 'a.b'`:                            {"a\nb"},
 		`f|re: 'a.b'`:                              {"!a\nb", "{\"f\":\"a\xffb\"}"},
@@ -327,6 +331,28 @@ func TestIndex_AgreesWithPlainEvaluation(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A rule without a trigger is evaluated for each event of its logsource.
+func TestIndex_TriggersTheShippedWindowsRules(t *testing.T) {
+	names, err := filepath.Glob("../../../installation/home/starter/ruleset/rules/*-testudo-windows-*.yml")
+	check.Must(t, err)
+	var files []File
+	for _, name := range names {
+		text, err := os.ReadFile(name)
+		files = append(files, File{Name: name, Text: text, Err: err})
+	}
+	set := Load(files, testLists)
+	if len(set.Rules) == 0 || len(set.LeftOut) > 0 {
+		t.Fatalf("%d rules; left out: %v", len(set.Rules), set.LeftOut)
+	}
+	for _, s := range set.sources[windowsFormat] {
+		for _, g := range s.groups {
+			for _, number := range g.always {
+				t.Errorf("%s has no trigger; each branch needs a text of four characters", set.Rules[number].Name)
+			}
+		}
+	}
 }
 
 func FuzzLoad(f *testing.F) {

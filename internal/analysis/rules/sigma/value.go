@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -184,12 +185,24 @@ func patternValue(pattern string, isFolded bool) (*value, error) {
 		m.gaveUp = m.gaveUp || gaveUp
 		return matched && !gaveUp
 	}}
-	for _, hints := range re.Needs() {
+	for _, needs := range re.Needs() {
+		hints := foldAll(needs)
 		if v.hints == nil && fold.IsASCII(strings.Join(hints, "")) && areIndexable(hints) {
 			v.hints = hints
 		}
 	}
 	return v, nil
+}
+
+// foldAll returns the different texts as the index sees them. A pattern that ignores case also
+// takes the long s for an s and the Kelvin sign for a k, so its texts are ASCII only after this.
+func foldAll(texts []string) []string {
+	folded := make([]string, len(texts))
+	for i, text := range texts {
+		folded[i] = Fold(text)
+	}
+	sort.Strings(folded)
+	return slices.Compact(folded)
 }
 
 func networkValue(network string) (*value, error) {
