@@ -73,7 +73,7 @@
       <FileCreate onmatch="include">
         <!-- Files that start by themselves -->
         <TargetFilename condition="contains any">\Programs\Startup\;\Word\STARTUP\;\Excel\XLSTART\</TargetFilename>
-        <TargetFilename condition="end with">profile.ps1</TargetFilename>
+        <TargetFilename condition="end with">\v1.0\profile.ps1</TargetFilename>
         <TargetFilename condition="contains any">\sethc.exe;\utilman.exe;\osk.exe;\Magnify.exe;\Narrator.exe</TargetFilename>
         <!-- Pages that a web server runs -->
         <TargetFilename condition="end with">.asp</TargetFilename>
@@ -85,7 +85,10 @@
         <!-- Copies of credentials -->
         <TargetFilename condition="contains any">\lsass;\ntds.dit;.kirbi;\mimilsa.log;\kiwissp.log;\sam.hiv;\sam.save;_BloodHound.zip</TargetFilename>
         <!-- Ransom notes -->
-        <TargetFilename condition="contains any">decrypt;restore;recover</TargetFilename>
+        <Rule groupRelation="and">
+          <TargetFilename condition="contains any">decrypt;restore;recover</TargetFilename>
+          <TargetFilename condition="contains any">.txt;.htm;.hta</TargetFilename>
+        </Rule>
       </FileCreate>
     </RuleGroup>
     <RuleGroup groupRelation="or">
@@ -116,8 +119,14 @@
         <TargetObject condition="contains any">\EnableLUA;\ConsentPromptBehaviorAdmin;\EnableFirewall;\VBAWarnings;\AmsiEnable</TargetObject>
         <TargetObject condition="contains any">\fDenyTSConnections;\SpecialAccounts\UserList\</TargetObject>
         <!-- Logs and their services -->
-        <TargetObject condition="contains any">\EnableScriptBlockLogging;\ProcessCreationIncludeCmdLine_Enabled;\ETWEnabled;\Control\MiniNt</TargetObject>
+        <TargetObject condition="contains any">\EnableScriptBlockLogging;\ProcessCreationIncludeCmdLine_Enabled;\ETWEnabled</TargetObject>
         <TargetObject condition="contains any">\EventLog\Start;\Sysmon\Start;\Sysmon64\Start;\SysmonDrv\Start;\WazuhSvc\Start;\WinDefend\Start;\Sense\Start;\mpssvc\Start</TargetObject>
+      </RegistryEvent>
+    </RuleGroup>
+    <RuleGroup groupRelation="or">
+      <RegistryEvent onmatch="exclude">
+        <!-- Programs "create" a key each time they open it. -->
+        <EventType condition="is">CreateKey</EventType>
       </RegistryEvent>
     </RuleGroup>
 
@@ -126,7 +135,7 @@
       <PipeEvent onmatch="include">
         <PipeName condition="contains any">\msagent_;\MSSE-;\postex_;\status_;\gruntsvc;\lsadump;\cachedump;\wceservicepipe</PipeName>
         <PipeName condition="contains any">\pipe\spoolss;\pipe\epmapper;\pipe\srvsvc</PipeName>
-        <PipeName condition="contains any">\RemCom_;\csexecsvc;\PSEXESVC;\PAExec;-stdin</PipeName>
+        <PipeName condition="contains any">\RemCom_;\csexecsvc;\PSEXESVC;\PAExec</PipeName>
       </PipeEvent>
     </RuleGroup>
 

@@ -43,3 +43,16 @@ filter:
   searches_for_passwords:
     CommandLine|re|i: '(findstr|select-string)\b.*passw'
   condition: (viewer and installed or only_prints_or_searches) and not searches_for_passwords
+---
+title: Scripts that are a part of Windows
+id: d55b0619-b710-4458-bf51-fbcf3d310ced
+name: windows_own_script
+logsource: {product: windows, category: process_creation, service: commands}
+filter:
+  rules: any
+  # PowerShell logs a module's whole text when it loads it, with all that nobody calls.
+  own_script:
+    Path|startswith:
+      - C:\Windows\System32\WindowsPowerShell\v1.0\Modules\
+      - C:\ProgramData\Microsoft\Windows Defender Advanced Threat Protection\
+  condition: own_script

@@ -4,6 +4,7 @@ title: A command copies the memory that holds Windows' passwords
 id: 88b5d49a-f8df-46ba-b88b-c028743174b0
 name: windows_lsass_dumped
 level: high
+yields_to: 98725
 tags: [attack.t1003.001]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
@@ -29,6 +30,7 @@ title: A command copies the registry files with the password hashes
 id: ba926dc5-aaa2-478c-ad23-9e815fb74fe9
 name: windows_password_hives_copied
 level: high
+yields_to: 98725
 tags: [attack.t1003.002, attack.t1003.004]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
@@ -51,6 +53,7 @@ title: A tool for stealing passwords runs
 id: 94104c00-ca71-48f9-a9d0-f91be6506b82
 name: windows_password_tool
 level: high
+yields_to: 98725
 tags: [attack.t1003, attack.t1555, attack.t1550.002]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:

@@ -3,7 +3,7 @@
 title: PowerShell runs code straight from the network
 id: 1f3a7fe9-8bdc-4666-b050-d71c41223c42
 name: windows_download_run
-level: high
+level: medium
 tags: [attack.t1059.001, attack.t1105]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
@@ -62,7 +62,7 @@ detection:
     CommandLine|re|i:
       - '\.downloadfile(async)?\('
       - 'start-bitstransfer'
-      - '(invoke-(webrequest|restmethod)|\b(iwr|irm|curl|wget)[.exe"]*) ([^;|&]* )?(-outf|-[fsklv]*o |--output|--remote-name|>)'
+      - '\b(invoke-webrequest|invoke-restmethod|iwr |irm |curl|wget)[^;|&]*(-outf|-[fsklv]*o |--output|--remote-name|> *\S+\.\w)'
   from_bare_address:
     CommandLine|re|i: '(https?|ftp)://(?!10\.|127\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.|169\.254\.|168\.63\.)\d+\.\d+\.\d+\.\d+'
   from_drop_site:
@@ -72,7 +72,9 @@ detection:
       - '(\\users\\public|env:public|%public%|\\programdata|env:programdata|\\perflogs|\\windows\\tasks|appdata%?|\\roaming)\\[-\w.]+\.(exe|dll|ps1|bat|vbs|js|hta|scr)\b'
   unencrypted_into_temp:
     CommandLine|re|i: 'http://[^;|&]{0,200}(\\temp|env:te?mp|%te?mp%)\\[-\w.]+\.(exe|dll|ps1|bat|vbs|js|hta|scr)\b'
-  condition: saves and (1 of from_* or into_shared_folder or unencrypted_into_temp)
+  hidden:
+    CommandLine|re|i: ' -w[a-z]* +hidden .*\.exe\b'
+  condition: saves and (1 of from_* or into_shared_folder or unencrypted_into_temp or hidden)
 advice:
   means: A command downloaded a file in a way that installers and administrators rarely use.
   check: Look at the address and the saved file, and ask the user whether they know them.
@@ -107,33 +109,27 @@ id: 8d755ada-b6be-4aff-b6f6-72eca5f1b0f8
 name: windows_script_from_open_folder
 level: medium
 tags: [attack.t1059.005, attack.t1059.007, attack.t1218, attack.t1127.001]
-logsource: {product: windows, category: process_creation}
+logsource: {product: windows, category: process_creation, service: commands}
 detection:
-  loader:
-    Image|endswith:
-      - \wscript.exe
-      - \mshta.exe
-      - \rundll32.exe
-      - \regsvr32.exe
-      - \InstallUtil.exe
-      - \RegAsm.exe
-      - \RegSvcs.exe
-      - \cmstp.exe
-      - \odbcconf.exe
-      - \control.exe
-  # Installers, builds and management agents run these from Temp all day.
-  interpreter:
-    Image|endswith: [\powershell.exe, \pwsh.exe, \cscript.exe, \MSBuild.exe]
-  in_shared_folder:
-    CommandLine|re|i: '(\\users\\public(\\\w+)?|\\programdata|\\perflogs|\\windows\\tasks|\\appdata\\roaming)\\[^\\" ]+\.\w+'
-  in_temporary_folder:
-    CommandLine|re|i: '\\(temp|downloads)\\([^\\]+\.(zip|rar|7z|iso)[^\\]*\\)?[^\\"]+\.(vb[se]|jse?|wsf|hta|dll|ocx|cpl|inf|sct|dat|png|jpg|txt|exe)\b'
-  as_script:
-    CommandLine|re|i: '( -f(ile)? |(cscript|msbuild)[.exe"]* ([-/]\S+ )?)"?c:\\(users\\public\\|(programdata|perflogs|windows\\tasks|users\\[^\\]+\\appdata\\roaming)\\[^\\" ]+\.)'
+  by_loader:
+    CommandLine|re|i:
+      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\users\\public(\\\w+)?|\\programdata|\\perflogs|\\windows\\tasks|\\roaming|%appdata%)\\[^\\" ]+\.\w'
+      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua)[.exe"]* [^;|&]{0,60}(\\temp|%te?mp%|\\downloads)\\([^\\]+\.(zip|rar|7z)[^\\]*\\)?[^\\"]+\.(vb[se]|jse?|wsf|hta|dll|ocx|cpl|inf|sct|dat|png|jpg|txt|exe)\b'
+      - '(wscript|mshta)[.exe"]* [^;|&]{0,60}\\appdata\\[^;|&]{0,99}\.(vb[se]|jse?|wsf|hta)\b'
+      - 'rundll32[.exe"]* [^;|&]{0,60}\\(appdata|programdata)\\[^,]{0,99}(\.dll"?, ?#|\.(dat|png|jpg|txt|bin|log)"?,)'
+  # Installers, builds and management agents run these from Temp all day, so Temp counts only if they hide.
+  by_interpreter:
+    CommandLine|re|i:
+      - '( -f | -file |(cscript|msbuild)[.exe"]* ([-/]\S+ )?)"?c:\\(users\\public\\|(programdata|perflogs|windows\\tasks|users\\[^\\]+\\appdata\\roaming)\\[^\\" ]+\.)'
+      - ' -w hidden [^;|&]*\\(temp|appdata|programdata)\\[^;|&]*\.ps1'
+      - ' -windowstyle hidden [^;|&]*\\appdata\\[^;|&]*\.ps1'
   # Windows opens documents and pictures through rundll32.exe.
   opens_document:
-    CommandLine|re|i: '^\S+ +"?[^,]*(shell32\.dll"?, ?OpenAs_RunDLL|PhotoViewer\.dll"?, ?ImageView_Fullscreen) '
-  condition: loader and 1 of in_* and not opens_document or interpreter and as_script
+    CommandLine|re|i: '^\S+ +"?[^,]*(shell32\.dll"?, ?OpenAs_RunDLL|PhotoViewer\.dll"?, ?ImageView_Fullscreen) [^;|&]*$'
+  # Other rules report what is set up to run later.
+  for_later:
+    Image|endswith: [\schtasks.exe, \reg.exe, \sc.exe]
+  condition: 1 of by_* and not opens_document and not for_later
 advice:
   means: A script or library was started from a place where mail attachments and intruders' files land.
   check: Ask the user whether they opened an attachment or installed something at that time.
@@ -208,7 +204,7 @@ detection:
       - 'frombase64string.{0,400}(\biex|invoke-expression|assembly\]::load)[ (]+[$\[]'
       - '(\biex|invoke-expression)\b[^;|]{0,40}(\[char(\[\])?\]|-join\b)'
       - '\[char(\[\])?\][^;]{0,200}\| *(iex|invoke-expression)\b'
-      - '(\biex|invoke-expression)\b[ (]+(gp|get-itemproperty) '
+      - '(\biex|invoke-expression)\b[ (]+(gp hk|get-itemproperty )'
   spells_iex:
     CommandLine|contains: ['env:comspec[4', 'shellid[1]+', 'pshome[4]+', 'pshome[21]+', '\*mdr\*', "('i'+'e", "('ie'+'x"]
   broken_up:

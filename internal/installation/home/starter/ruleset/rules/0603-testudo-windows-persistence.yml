@@ -33,7 +33,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   unusual_program:
     CommandLine|re|i:
-      - '(binpath=|-binarypathname|imagepath|servicedll)[^;|&]{0,60}(\\users\\|\\temp\\|\\perflogs\\|\\windows\\tasks\\|%te?mp%|\\programdata\\[^\\]+\.\w+)'
+      - '(binpath=|-binarypathname|imagepath|servicedll)[^;|&]{0,60}(\\users\\|\\temp\\|\\perflogs\\|\\windows\\tasks\\|%te?mp%|\\programdata\\)'
       - '(binpath=|-binarypathname|imagepath[^;|&]{0,30}(/d|-value)) *\W*(\S+\\)?(cmd|comspec|powershell|pwsh|mshta|rundll32|regsvr32|wscript|net)[.exe"%]* '
       - '\bsc[.exe"]* +failure [^;|&]*command= *[^;|&]*(\\users\\|\\temp\\|\\programdata\\)'
   # The first hides a service from everybody, the second lets everybody create services.
@@ -224,11 +224,14 @@ detection:
   open_folder:
     Details|re|i:
       - '(\\users\\public|\\perflogs|\\windows\\tasks|\$recycle\.bin|%public%)\\'
-      - '(\\programdata|\\appdata\\(roaming|local)|%appdata%|\\temp|%te?mp%)\\[^\\]+\.(exe|dll|scr|bat|cmd|ps1|vb[se]|jse?|hta)\b'
+      - '(\\programdata|\\appdata\\(roaming(\\microsoft)?|local)|%appdata%|\\temp|%te?mp%)\\[^\\]+\.(exe|dll|scr|bat|cmd|ps1|vb[se]|jse?|hta)\b'
       - '\\(appdata|programdata)\\.*(\.(vb[se]|jse?|hta|ps1|scr)\b|\\(svchost|lsass|csrss|winlogon)\.exe)'
   script:
     Details|re|i: '\b(mshta|wscript|comspec)\b|(powershell|pwsh).* -(e|ec|enc\w*|w\w* +hidden|nop|c) |javascript:|scrobj'
-  condition: (run_key or service or other_key) and (open_folder or script)
+  set_by_script:
+    Image|endswith: [\reg.exe, \powershell.exe, \pwsh.exe, \wscript.exe, \cscript.exe, \mshta.exe]
+    Details|contains: [\AppData\, \ProgramData\]
+  condition: (run_key or service or other_key) and (open_folder or script or set_by_script)
 advice:
   means: A script, or a program from an open folder, will start with Windows or at each login.
   check: Look the entry up in Microsoft's Autoruns, and find out who needs it.

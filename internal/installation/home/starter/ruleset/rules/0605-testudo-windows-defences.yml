@@ -11,7 +11,7 @@ detection:
     CommandLine|re|i:
       - '-disable(realtime|behavior|ioav|script|blockatfirst|intrusion)\w*[ :]+(\$true|1\b|true)'
       - 'set-mppreference [^;|&]{0,99}-(drtm|dbm|dioavp|dscrptsc)[ :]+(\$true|1\b)'
-      - 'set-mppreference [^;|&]{0,99}(threatdefaultaction +(allow|6|9)|-mapsreporting +(0|disabled))\b'
+      - 'set-mppreference [^;|&]{0,99}(threatdefaultaction +(allow|6|9)|(-mapsreporting|folderaccess|networkprotection) +(0|disabled))\b'
       - 'disable(antispyware|antivirus|realtimemonitoring|behaviormonitoring|onaccessprotection|ioavprotection)\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0*1\b'
       - 'tamperprotection\b[^;|&]{0,40}(/d|-value) +\W?[04]\b'
       - 'mpcmdrun[^;|&]*-removedefinitions +-all'
@@ -53,7 +53,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   service:
     CommandLine|re|i:
-      - '\b(stop|delete|pause|(stop|remove)-service)( +-name| +-force)* +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|ossecsvc|csfalcon\w*|sentinelagent|sophos\w*|sepmasterservice|mbamservice|ekrn|windows (defender|event log))\b'
+      - '\b(stop|delete|pause|(stop|remove)-service)( +-name| +-force)* +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|csfalcon\w*|sentinelagent|sophos\w*|sepmasterservice|mbamservice|ekrn|windows (defender|event log))\b'
       - '\b(config|set-service( +-name)?) +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|csfalcon\w*|sentinelagent|sophos\w*)\b[^;|&]{0,30}disabled'
       - '\\services\\(windefend|sense|mpssvc|eventlog|sysmon\w*|wazuhsvc)\W* +(/v|-name) +\W?start\b[^;|&]{0,30}(/d|-value) +4'
       - 'get-service +(-name +)?\W?(windefend|sense|eventlog|sysmon\w*|wazuh\w*)\W* *\| *stop-service'
@@ -68,10 +68,16 @@ detection:
   # An administrator restarts the agent after a change.
   restart:
     CommandLine|re|i: '^[^;|&]*stop(-service)? +wazuh\w* *[;&]+ *(net start|sc start|start-service) +wazuh\w*"?$'
+  # The agent restarts itself with exactly this command, as the system, whenever its settings change.
+  agent_restarts:
+    CommandLine|re|i: '^(\S+ /c )?\S+\\system32\\net\.exe +stop Wazuh$'
+    LogonId: '0x3e7'
+  agent_upgrades:
+    Path: C:\Program Files*\ossec-agent\\*upgrade.ps1
   repetition:
     Image|endswith: \net1.exe
     ParentImage|endswith: \net.exe
-  condition: (service or process or removal) and not restart and not repetition
+  condition: (service or process or removal) and not (restart or 1 of agent_* or repetition)
 advice:
   means: Somebody stopped a virus scanner, a log or the agent, so that what follows may go unseen.
   check: Find out whether an administrator was updating or repairing that program.
@@ -266,7 +272,7 @@ detection:
   stopped:
     State: Stopped
   unusual_configuration:
-    - Configuration|contains: [\Users\Public\, \PerfLogs\, ' -c --']
+    - Configuration|contains: [\Users\Public\, \Temp\, ' -c --']
     - Configuration: [Default, Defaults]
   condition: stopped or unusual_configuration
 advice:
@@ -284,6 +290,6 @@ detection:
   configured:
     EventID: 16
   unusual_configuration:
-    - Configuration|contains: [\Users\Public\, \PerfLogs\, ' -c --']
+    - Configuration|contains: [\Users\Public\, \Temp\, ' -c --']
     - Configuration: [Default, Defaults]
   condition: configured and not unusual_configuration

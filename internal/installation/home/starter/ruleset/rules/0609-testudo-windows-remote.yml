@@ -23,15 +23,18 @@ detection:
       - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( [-/][cp] |\b(cmd|powershell|rundll32)\b|\\(temp|public|programdata)\\)'
       - '(psexec|paexec)(64)?[.exe"]* [^;|&]*-(s|si|is|sid) [^;|&]*\b(cmd|powershell)\b'
       - 'winrs[.exe"]* +[^;|&]*[-/]r(emote)?:[^;|&]*( [-/]p(assword)?:|\b(cmd|powershell|whoami)\b)'
+  by_psexec_here:
+    ParentImage|endswith: \PSEXESVC.exe
+    Image|endswith: [\cmd.exe, \powershell.exe]
   by_tool:
     CommandLine|re|i: '\b(invoke-(wmiexec|smbexec|psexec|dcom)|sharpwmi|sharprdp|evil-winrm|(wmi|smb|at|dcom|ps)exec\.py)\b'
   condition: 1 of by_*
 advice:
   means: Somebody ran a program on another host or with the system's rights, as intruders do to spread.
-  check: Ask the user whether they were administering the host that the command names.
+  check: Find out whether an administrator was working on that host at the time.
   do: If not, disable the account, and disconnect both hosts.
 ---
-title: A command copies a program to another host's system drive
+title: A command reaches for another host's system drive
 id: 5681a63a-1c60-4e03-b121-e7ad913d6454
 name: windows_program_spread
 level: medium
@@ -40,9 +43,11 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   copies:
     CommandLine|re|i: '(copy|copy-item|move|\bcp)[.exe"]* [^;|&]*\.(exe|dll|bat|ps1|vbs)\W? [^;|&]*\\\\[^\\ ]+\\(admin\$|c\$\\(windows|users\\public|programdata|perflogs))'
-  condition: copies
+  connects_with_password:
+    CommandLine|re|i: '\bnet[.exe"]* +use [^;|&]*\\(admin|c)\$"? +(/u\w*:\S+ +[^/*&;| ]|[^/*&;| ]\S* +/u)'
+  condition: copies or connects_with_password
 advice:
-  means: A program was put on another host through an administrative share, as ransomware is before it starts.
+  means: Somebody put a program on another host's administrative share, or opened it with a written-out password, as intruders do to spread.
   check: Ask the user whether they were distributing software.
   do: If not, disable the account, disconnect both hosts, and look for the file on your other hosts.
 ---
@@ -119,7 +124,8 @@ detection:
     CommandLine|re|i: '\b(iex|invoke-expression)\b|redirectstandardinput|getstream\(\).{0,60}0\.\.65535'
   netcat:
     CommandLine|re|i:
-      - ' -(e|-exec) +\W?(\S+\\)?(cmd|powershell|pwsh)(\.exe)?\b(?! +[-/])'
+      - '\d( -e | --exec )\W?(\S+\\)?(cmd|powershell|pwsh)\b'
+      - '( -e | --exec )\W?(\S+\\)?(cmd|powershell|pwsh)[.exe"]* +[\w.]+ \d+\b'
       - '\b(ncat|nc64|nc\.exe)[^;|&]* -[lvnp]*[ec] '
       - 'socat[^;|&]*exec:'
   interpreter:
@@ -141,7 +147,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   # A local forward, -L, is an administrator's everyday tool.
   reverse_ssh:
-    CommandLine|re: '(?i:\b(plink|ssh\.exe|ssh [-\w])[^;|&]*)[ -][fNTCq]*R *[\w.:]*\d'
+    CommandLine|re: '(?i:\b(plink|ssh\.exe|ssh )[^;|&]*)-[fNTCq]*R *[\w.:]*\d'
   forwards_port:
     CommandLine|re|i: 'portproxy +(add|set) +v[46]'
   tool:

@@ -4,6 +4,7 @@ title: A command deletes shadow copies or backups
 id: 47df1f8d-756a-4e8d-b9c8-13ece16f6942
 name: windows_backups_deleted
 level: high
+yields_to: 98724
 tags: [attack.t1490]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
@@ -22,7 +23,7 @@ detection:
       - 'get-vbrbackup *\| *remove-vbrbackup'
   # Backup jobs drop their oldest copy, or the one that they have just used.
   retention:
-    CommandLine|re|i: '^(?!.*(delete.*delete|[/ ]all\b)).*(/oldest|/shadow=|-deleteoldest|-keepversions:[1-9])'
+    CommandLine|re|i: '^(?!.*(delete.*delete|[/ ]all\b)).*(/oldest|/shadow=|where \W?id=|-deleteoldest|-keepversions:[1-9])'
   condition: (shadow_copies or backups) and not retention
 advice:
   means: Somebody deleted the shadow copies or backups, as ransomware does before it encrypts.
@@ -33,6 +34,7 @@ title: A command turns off Windows' recovery
 id: 0fec0630-32f2-4eac-810b-36919ec264a9
 name: windows_recovery_off
 level: high
+yields_to: 98724
 tags: [attack.t1490]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
@@ -85,7 +87,7 @@ detection:
       - '\bcipher[.exe"]* +[-/]w\b'
       - '\bsdelete(64)?[.exe"]* ([^;|&]* )?[-/][srp] '
       - '\bformat(\.com)?"? +[a-z]: [^;|&]*/y\b'
-      - '(rmdir|\brd|\bdel) +/[sqf] */[sqf]( */[sqf])? +"?[a-z]:\\(users\\?)?(\*(\.\*)?)?"?( |$)'
+      - '\b(rmdir|rd|del) /[sqf][ /sqf]+ "?[a-z]:\\(users\\?)?(\*(\.\*)?)?"?( |$)'
       - '(write|dd[.exe"]* [^;|&]*of=)[^;|&]{0,20}\\\\\.\\physicaldrive'
   locks:
     CommandLine|re|i:
@@ -122,10 +124,7 @@ tags: [attack.t1560.001, attack.t1074.001]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
   packs:
-    CommandLine|re|i:
-      - '(7z\.exe|7za\.exe|rar\.exe|\b7za? a|\brar a|winrar)("? +a)? '
-      - 'compress-archive '
-      - '\btar(\.exe"?| -\w)[^;|&]* '
+    CommandLine|contains: [Compress-Archive, '7z a ', '7za a ', 'rar a ', '.exe a ', '.exe" a ', tar -c, tar -a, tar.exe -c, tar.exe -a, tar.exe" -c]
   # Backups are packed with a password too, but not into these folders.
   into_open_folder:
     CommandLine|re|i: '(\\users\\public(\\\w+)?|env:public|\\programdata|\\perflogs|\\windows\\te?mp|\\windows\\tasks|\$recycle\.bin)\\[^\\" ]+\.(zip|7z|rar|tgz|tar)\b'
@@ -133,9 +132,9 @@ detection:
     CommandLine|re|i: ' -p\S.*(\\temp\\[^\\]+\.(7z|zip|rar)| -v\d+[mg])| -v\d+[mg].* -p\S|\\temp\\[^\\]+\.(7z|zip|rar).* -p\S'
   with_hidden_names:
     CommandLine|re|i: ' a [^;|&]*-hp\S'
-  unpacks_or_logs:
-    CommandLine|re|i: '^[^;|&]*((7za?|rar)[.exe"]* +[xelt] |tar[.exe"]* +-?[xt]|\\(logs?|logfiles)\b)[^;|&]*$'
-  condition: packs and (into_open_folder or 1 of with_*) and not unpacks_or_logs
+  logs_for_support:
+    CommandLine|re|i: '^[^;|&,]*\\(logs?|logfiles)\b[^;|&,]*$'
+  condition: packs and (into_open_folder and not logs_for_support or 1 of with_*)
 advice:
   means: Files were packed into an out-of-the-way folder or under a password, as is done before they are stolen.
   check: Ask the user what the archive holds, and whether it has left the host.
