@@ -44,7 +44,7 @@ filter:
     CommandLine|re|i: '(findstr|select-string)\b.*passw'
   condition: (viewer and installed or only_prints_or_searches) and not searches_for_passwords
 ---
-title: Scripts that are a part of Windows
+title: Scripts that are a part of Windows or its management
 id: d55b0619-b710-4458-bf51-fbcf3d310ced
 name: windows_own_script
 logsource: {product: windows, category: process_creation, service: commands}
@@ -54,5 +54,18 @@ filter:
   own_script:
     Path|startswith:
       - C:\Windows\System32\WindowsPowerShell\v1.0\Modules\
+      - C:\Program Files\WindowsPowerShell\Modules\\*\DSCResources\
       - C:\ProgramData\Microsoft\Windows Defender Advanced Threat Protection\
   condition: own_script
+---
+title: The second process of a "net" command
+id: d490c4dd-7630-4c5c-b217-645fb5e2fd6c
+name: windows_net_repeats
+logsource: {product: windows, category: process_creation, service: commands}
+filter:
+  rules: any
+  # net.exe hands its command on to net1.exe, and has been judged already.
+  repetition:
+    Image: [C:\Windows\System32\net1.exe, C:\Windows\SysWOW64\net1.exe]
+    ParentImage: [C:\Windows\System32\net.exe, C:\Windows\SysWOW64\net.exe]
+  condition: repetition

@@ -106,6 +106,7 @@ detection:
     CommandLine|re|i:
       - '\\user data\\[^\\]+\\(login data|(network\\)?cookies)'
       - '\\profiles\\[^\\]+\\(logins\.json|key[34]\.db)'
+      - '(protecteddata\]::unprotect.{0,300}\\local state|\\local state.{0,300}protecteddata\]::unprotect)'
   of_windows:
     CommandLine|re|i:
       - 'vaultcmd[.exe"]* +[-/]listcreds'
@@ -133,8 +134,9 @@ detection:
   searches:
     CommandLine|re|i:
       - '(findstr|select-string)[^;|&]*\bcpassword'
-      - 'findstr(?=[^;|&]* [-/][a-z]{0,4}s[a-z]{0,4} )[^;|&]*\bpassw'
+      - 'findstr(?=[^;|&]* [-/][a-z]{0,4}s[a-z]{0,4} )[^;|&]*\bpassw(ord|d)?s?\b'
       - '-recurse[^;|&]*\| *(select-string|sls) [^;|&]{0,30}\bpassw'
+      - '(historysavepath|consolehost_history)[^;&]{0,60}\bpassw'
       - 'query +\W?hk[^;|&]* [-/]f +\W?pass'
       - '\b(dir|where|get-childitem|gci)[.exe"]* (?=[^;|&]*(/s|/r|-recurse)\b)[^;|&]{0,80}(\*\.kdbx|\*pass\*|\*password|id_rsa)'
       - '\b(type|get-content|more) [^;|&]{0,40}\\panther\\(unattend\\)?unattend(ed)?\.xml'
@@ -154,7 +156,9 @@ detection:
   sets:
     CommandLine|re|i:
       - '(uselogoncredential|dsrmadminlogonbehavior)\b[^;|&]{0,40}(/d|-value|\W) +\W?(0x)?0*[12]\b'
+      - '(/d|-value) +1 [^;|&]{0,40}uselogoncredential'
       - '(runasppl|lsacfgflags|nolmhash|disablerestrictedadmin)\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0+\b'
+      - '(/d|-value) +0 [^;|&]{0,40}(runasppl|disablerestrictedadmin)'
       - 'delete [^;|&]*\\lsa\W? +/v +\W?runasppl'
   condition: sets
 advice:

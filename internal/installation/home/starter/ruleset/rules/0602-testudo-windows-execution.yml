@@ -72,9 +72,12 @@ detection:
       - '(\\users\\public|env:public|%public%|\\programdata|env:programdata|\\perflogs|\\windows\\tasks|appdata%?|\\roaming)\\[-\w.]+\.(exe|dll|ps1|bat|vbs|js|hta|scr)\b'
   unencrypted_into_temp:
     CommandLine|re|i: 'http://[^;|&]{0,200}(\\temp|env:te?mp|%te?mp%)\\[-\w.]+\.(exe|dll|ps1|bat|vbs|js|hta|scr)\b'
-  hidden:
-    CommandLine|re|i: ' -w[a-z]* +hidden .*\.exe\b'
-  condition: saves and (1 of from_* or into_shared_folder or unencrypted_into_temp or hidden)
+  # An installer would get options, such as /quiet.
+  hidden_or_started:
+    CommandLine|re|i:
+      - ' -w hidden '
+      - '(\\temp|env:te?mp|%te?mp%)\\[-\w]+\.exe\W*[;&] *(start-process |start |& )?\S+\.exe\W*$'
+  condition: saves and (1 of from_* or into_shared_folder or unencrypted_into_temp or hidden_or_started)
 advice:
   means: A command downloaded a file in a way that installers and administrators rarely use.
   check: Look at the address and the saved file, and ask the user whether they know them.
@@ -94,7 +97,7 @@ detection:
       - 'rundll32[^;|&]*(javascript:|vbscript:|runhtmlapplication)'
       - '(rundll32|regsvr32)[.exe"]* +(/s +)?"?\\\\([\d.]+|\S+@\w+)\\'
       - 'wmic [^;|&]*/format: *\W?(https?:|\\\\)'
-      - 'msiexec[^;|&]*(http://|https://[\d.]+[:/])'
+      - 'msiexec[^;|&]*[-/](i|package) *\W?(http://|https://([\d.]+[:/]|\S+\.(png|jpg|gif|txt|dat)\b))'
       - 'script:https?:'
       - 'hh\.exe"? +\W?http'
       - 'syncappvpublishingserver\S* +"?n; *\S'
@@ -113,16 +116,18 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   by_loader:
     CommandLine|re|i:
-      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\users\\public(\\\w+)?|\\programdata|\\perflogs|\\windows\\tasks|\\roaming|%appdata%)\\[^\\" ]+\.\w'
-      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua)[.exe"]* [^;|&]{0,60}(\\temp|%te?mp%|\\downloads)\\([^\\]+\.(zip|rar|7z)[^\\]*\\)?[^\\"]+\.(vb[se]|jse?|wsf|hta|dll|ocx|cpl|inf|sct|dat|png|jpg|txt|exe)\b'
+      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\users\\public(\\\w+)?|\\programdata|\\perflogs|\\windows\\tasks|\\appdata\\\w+|%appdata%)\\[^\\" ]+\.\w'
+      - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\temp|%te?mp%|\\downloads)\\([^\\]+\.(zip|rar|7z)[^\\]*\\)?[^\\"]+\.(vb[se]|jse?|wsf|hta|dll|ocx|cpl|inf|sct|dat|png|jpg|txt|exe)\b'
       - '(wscript|mshta)[.exe"]* [^;|&]{0,60}\\appdata\\[^;|&]{0,99}\.(vb[se]|jse?|wsf|hta)\b'
       - 'rundll32[.exe"]* [^;|&]{0,60}\\(appdata|programdata)\\[^,]{0,99}(\.dll"?, ?#|\.(dat|png|jpg|txt|bin|log)"?,)'
+      - 'rundll32[.exe"]* +"?[^ ,]*\\appdata\\roaming\\'
   # Installers, builds and management agents run these from Temp all day, so Temp counts only if they hide.
   by_interpreter:
     CommandLine|re|i:
-      - '( -f | -file |(cscript|msbuild)[.exe"]* ([-/]\S+ )?)"?c:\\(users\\public\\|(programdata|perflogs|windows\\tasks|users\\[^\\]+\\appdata\\roaming)\\[^\\" ]+\.)'
+      - '( -f | -file | /c |(cscript|msbuild)[.exe"]* (/\S+ ){0,3})"?c:\\(users\\public\\|(programdata|perflogs|windows\\tasks|users\\[^\\]+\\appdata\\roaming)\\[^\\" ]+\.)(?![^ ]*exe\b)'
       - ' -w hidden [^;|&]*\\(temp|appdata|programdata)\\[^;|&]*\.ps1'
       - ' -windowstyle hidden [^;|&]*\\appdata\\[^;|&]*\.ps1'
+      - 'cscript[^;|&]*(//e:\w+ [^;|&]*\\(temp|appdata)\\|\\appdata\\[^;|&]*\.(jse?|wsf)\b)'
   # Windows opens documents and pictures through rundll32.exe.
   opens_document:
     CommandLine|re|i: '^\S+ +"?[^,]*(shell32\.dll"?, ?OpenAs_RunDLL|PhotoViewer\.dll"?, ?ImageView_Fullscreen) [^;|&]*$'
@@ -202,6 +207,7 @@ detection:
       - '(\biex|invoke-expression|assembly\]::load)\b[^;|]{0,200}frombase64string'
       - 'frombase64string[^;]*\| *(iex|invoke-expression)\b'
       - 'frombase64string.{0,400}(\biex|invoke-expression|assembly\]::load)[ (]+[$\[]'
+      - '(\biex|invoke-expression)\b[^;|]{0,200}(gzipstream|deflatestream)'
       - '(\biex|invoke-expression)\b[^;|]{0,40}(\[char(\[\])?\]|-join\b)'
       - '\[char(\[\])?\][^;]{0,200}\| *(iex|invoke-expression)\b'
       - '(\biex|invoke-expression)\b[ (]+(gp hk|get-itemproperty )'
@@ -210,7 +216,7 @@ detection:
   broken_up:
     CommandLine|contains: [p^o^w, p^ow, po^w, pow^er, power^s, c^e^r, h^t^t, w^h^o, i`e`x, n`e`w, d`o`w, down`l]
   decodes_file:
-    CommandLine|re|i: 'certutil[^;|&]* [-/]decode(hex)? (?![^;|&]*\.(cer|crt|der|pfx|p7b|crl)\W?$)'
+    CommandLine|re|i: 'certutil[^;|&]* [-/]decode(hex)? (?![^;|&]*\.(cer|crt|der|pem|pfx|p7b|crl)\W?$)'
   condition: runs_decoded or spells_iex or broken_up or decodes_file
 advice:
   means: A command hid its real content, as malware does to get past virus scanners.
@@ -315,13 +321,15 @@ id: 7160ca20-b0f3-4590-8597-d156b4680cd6
 name: windows_database_starts_shell
 level: medium
 tags: [attack.t1505.001, attack.t1059.003]
-logsource: {product: windows, category: process_creation}
+logsource: {product: windows, category: process_creation, service: commands}
 detection:
   by_server:
     ParentImage|endswith: [\sqlservr.exe, \mysqld.exe]
     Image|endswith: [\cmd.exe, \powershell.exe, \pwsh.exe]
-  condition: by_server
+  is_allowed_to:
+    CommandLine|re|i: 'sp_configure\W+xp_cmdshell\W+1'
+  condition: by_server or is_allowed_to
 advice:
-  means: Somebody ran a Windows command from inside the database.
+  means: Somebody ran a Windows command from inside the database, or made that possible.
   check: Ask the database's administrator whether a job of theirs runs this command.
   do: If not, change the passwords of the database's administrators, and turn xp_cmdshell off.

@@ -14,10 +14,10 @@ detection:
   # Only what the task starts counts, not the folder of its definition or log.
   unusual_action:
     CommandLine|re|i:
-      - '(/tr|-tr|-execute|-argument) [^;|&>]{0,120}(\\users\\public|\\appdata|\\temp|\\perflogs|\\windows\\tasks|%(te?mp|appdata|public)%|env:(te?mp|appdata|public))\\'
-      - '(/tr|-tr|-execute|-argument) [^;|&>]{0,120}\\programdata\\([^\\]+\.\w+|(?!chocolatey|microsoft\\windows defender)[^ ]+\.(exe|dll|vbs|js)\b)'
+      - '(/tr|-tr|-execute|-argument) [^;|&>]{0,120}(\\users\\public|\\appdata|\\temp|\\perflogs|\\windows\\tasks|%(te?mp|appdata|public)%|env:(te?mp|appdata|public))\\[^"]{0,80}\.(exe|dll|bat|cmd|ps1|vb[se]|jse?|hta|scr)\b'
+      - '(/tr|-tr|-execute|-argument) [^;|&>]{0,120}\\programdata\\((microsoft\\)?[^\\]+\.(exe|dll|bat|cmd|ps1|vbs|js)\b|(?!chocolatey|microsoft\\windows defender)[^ ]+\.(exe|dll|vbs|js)\b)'
       - '(/tr|-tr|-execute) \W*(\S+\\)?(mshta|regsvr32|rundll32|certutil|bitsadmin)\b'
-      - '(/tr|-tr|-argument) [^;|&]{0,99}-w (hidden|1)\b'
+      - '(/tr|-tr|-argument) [^;|&]{0,99}-w (hidden|1)\b(?! -e)'
   condition: schedules and unusual_action
 advice:
   means: A new scheduled task starts a program from an open folder or in a hidden way, so that it returns after each restart.
@@ -33,7 +33,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   unusual_program:
     CommandLine|re|i:
-      - '(binpath=|-binarypathname|imagepath|servicedll)[^;|&]{0,60}(\\users\\|\\temp\\|\\perflogs\\|\\windows\\tasks\\|%te?mp%|\\programdata\\)'
+      - '(binpath=|-binarypathname|(imagepath|servicedll)[^;|&]{0,30}(/d|-value))[^;|&]{0,30}(\\(users|temp|perflogs|tasks|programdata)|%te?mp%)\\[^"]{0,80}\.(exe|dll|sys|bat|ps1)\b'
       - '(binpath=|-binarypathname|imagepath[^;|&]{0,30}(/d|-value)) *\W*(\S+\\)?(cmd|comspec|powershell|pwsh|mshta|rundll32|regsvr32|wscript|net)[.exe"%]* '
       - '\bsc[.exe"]* +failure [^;|&]*command= *[^;|&]*(\\users\\|\\temp\\|\\programdata\\)'
   # The first hides a service from everybody, the second lets everybody create services.
@@ -58,13 +58,13 @@ detection:
     CommandLine|re|i: '(\badd|-itemproperty|\bsp) [^;|&]*\\(currentversion|explorer)\\run(once|onceex)?\b'
   unusual_value:
     CommandLine|re|i:
-      - '(/d|-value) [^;|&]{0,99}(\\users\\public|\\programdata|\\temp|\\appdata\\roaming|\\perflogs|\\windows\\tasks|%(te?mp|appdata|public)%|env:(te?mp|appdata|public))\\'
-      - '(/d|-value) [^;|&]{0,60}\\appdata\\local\\[^\\]+\.\w+'
+      - '(/d|-value) [^;|&]{0,99}(\\users\\public|\\programdata|\\temp|\\appdata|\\perflogs|\\windows\\tasks|%(te?mp|\w*appdata|public)%|env:(te?mp|\w*appdata|public))\\(?!local\\(microsoft|programs)\\)'
       - '(/d|-value) +\W*(\S+\\)?(powershell|pwsh|mshta|wscript|cscript|rundll32|regsvr32)\b'
   startup_folder:
     CommandLine|re|i:
       - '(copy|move|copy-item|move-item|\bcp) [^;|&]*\.(exe|bat|cmd|vb[se]|jse?|hta|ps1|scr)\W? [^;|&]*\\programs\\startup\b'
       - '(>|out-file|set-content|-outfile)[^;|&]{0,150}\\programs\\startup\\[^\\]+\.(exe|bat|cmd|vb[se]|jse?|hta|ps1|scr)\b'
+      - 'createshortcut\([^;]{0,120}\\startup\\.{0,99}targetpath *=[^;]{0,60}(\\(public|appdata|programdata|temp)\\|powershell|wscript)'
   condition: run_key and unusual_value or startup_folder
 advice:
   means: A script, or a program from an open folder, will start whenever the user logs in.
@@ -154,11 +154,7 @@ detection:
       - '\bnew-localuser +[-"''$\w]'
       - '\benable-localuser +(-name +)?\W?(guest|administrator)\b'
       - '(\badd|-itemproperty) [^;|&]*specialaccounts\\userlist'
-  # net.exe hands each command on to net1.exe.
-  repetition:
-    Image|endswith: \net1.exe
-    ParentImage|endswith: \net.exe
-  condition: adds and not repetition
+  condition: adds
 advice:
   means: Somebody made an account from the command line, as intruders do to come back later.
   check: Find out who asked for the account.
@@ -173,14 +169,11 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   adds:
     CommandLine|re|i:
-      - '\bnet1?[.exe"]* +(local)?group (?=[^;|&]*/add?\b)[^;|&]*\b(administra|\w+.admins\b|remote (desktop|management)|backup op|dnsadmins)'
-      - 'add-localgroupmember [^;|&]{0,80}(administra|s-1-5-32-544|remote (desktop|management))'
+      - '\bnet1?[.exe"]* +(local)?group (?=[^;|&]*/add?\b)[^;|&]*\b((?<!-v )administra|\w+.admins\b|remote (desktop|management)|backup op|dnsadmins)'
+      - 'add-localgroupmember [^;|&]{0,80}((?<!-v )administra|s-1-5-32-544|remote (desktop|management))'
       - 'add-ad(principal)?groupmember(ship)? [^;|&]{0,80}((domain|enterprise|schema) admins|\badministrators|dnsadmins)'
       - '(>|add-content|set-content|out-file)[^;|&]{0,80}administrators_authorized_keys'
-  repetition:
-    Image|endswith: \net1.exe
-    ParentImage|endswith: \net.exe
-  condition: adds and not repetition
+  condition: adds
 advice:
   means: An account or key can now administer this host or the domain, or log in from afar.
   check: Find out who approved these rights.

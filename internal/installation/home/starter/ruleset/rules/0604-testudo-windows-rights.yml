@@ -86,6 +86,7 @@ detection:
   sets:
     CommandLine|re|i:
       - '(enablelua|consentpromptbehavioradmin)\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0+\b'
+      - '(/d|-value) +0 [^;|&]{0,40}(enablelua|consentpromptbehavioradmin)'
       - '(alwaysinstallelevated|localaccounttokenfilterpolicy)\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0*1\b'
   condition: sets
 advice:

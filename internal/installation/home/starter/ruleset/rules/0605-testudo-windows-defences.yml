@@ -13,6 +13,7 @@ detection:
       - 'set-mppreference [^;|&]{0,99}-(drtm|dbm|dioavp|dscrptsc)[ :]+(\$true|1\b)'
       - 'set-mppreference [^;|&]{0,99}(threatdefaultaction +(allow|6|9)|(-mapsreporting|folderaccess|networkprotection) +(0|disabled))\b'
       - 'disable(antispyware|antivirus|realtimemonitoring|behaviormonitoring|onaccessprotection|ioavprotection)\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0*1\b'
+      - '(/d|-value) +1 [^;|&]{0,40}disable(antispyware|realtimemonitoring)'
       - 'tamperprotection\b[^;|&]{0,40}(/d|-value) +\W?[04]\b'
       - 'mpcmdrun[^;|&]*-removedefinitions +-all'
       - '(uninstall-windowsfeature|remove-windowsfeature|disable-feature|disable-windowsoptionalfeature)[^;|&]{0,40}windows-defender'
@@ -35,10 +36,13 @@ detection:
       - '(add|set)-mppreference [^;|&]{0,60}-exclusion(path|process|extension)'
       - 'msft_mppreference +call +(add|set) +exclusion'
       - '(\badd|-itemproperty) [^;|&]*\\windows defender\\exclusions\\'
-  # Makers of databases and backup programs ask for this. A list or a further command ends the exception.
-  installed_program:
-    CommandLine|re|i: '^(?!.*exclusion.*exclusion).*-exclusion(path|process) +\W?[a-z]:\\program files( \(x86\))?\\\w[^,;|&]*$'
-  condition: excludes and not installed_program
+  # Makers of databases and backup programs ask for exclusions too, but not for these.
+  too_wide:
+    CommandLine|re|i:
+      - 'exclusion[^;|&]{0,99}([a-z]:\\?\*?(["'', ]|$)|\\(users|temp|programdata|perflogs|windows)\b|\$env:|%\w+%|\$home|\$pwd)'
+      - 'exclusionextension[^;|&]{0,40}\b(exe|dll|ps1|bat|vbs|js|scr)\b'
+      - 'exclusionprocess[^;|&]{0,80}\b(powershell|pwsh|cmd|rundll32|regsvr32|mshta|wscript|svchost|explorer)\b'
+  condition: excludes and too_wide
 advice:
   means: The virus scanner no longer looks at a folder, a program or a type of file.
   check: Find out whether an administrator added the exclusion for a program of yours.
@@ -53,7 +57,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   service:
     CommandLine|re|i:
-      - '\b(stop|delete|pause|(stop|remove)-service)( +-name| +-force)* +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|csfalcon\w*|sentinelagent|sophos\w*|sepmasterservice|mbamservice|ekrn|windows (defender|event log))\b'
+      - '\b((net1?|sc)[.exe"]* +(\\\\\S+ +)?(stop|delete|pause)|(stop|remove)-service)( +-name| +-force)* +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|csfalcon\w*|sentinelagent|sophos\w*|sepmasterservice|mbamservice|ekrn|windows (defender|event log))\b'
       - '\b(config|set-service( +-name)?) +\W?(windefend|wdnissvc|sense|wscsvc|mpssvc|eventlog|sysmon\w*|wazuh\w*|csfalcon\w*|sentinelagent|sophos\w*)\b[^;|&]{0,30}disabled'
       - '\\services\\(windefend|sense|mpssvc|eventlog|sysmon\w*|wazuhsvc)\W* +(/v|-name) +\W?start\b[^;|&]{0,30}(/d|-value) +4'
       - 'get-service +(-name +)?\W?(windefend|sense|eventlog|sysmon\w*|wazuh\w*)\W* *\| *stop-service'
@@ -74,10 +78,7 @@ detection:
     LogonId: '0x3e7'
   agent_upgrades:
     Path: C:\Program Files*\ossec-agent\\*upgrade.ps1
-  repetition:
-    Image|endswith: \net1.exe
-    ParentImage|endswith: \net.exe
-  condition: (service or process or removal) and not (restart or 1 of agent_* or repetition)
+  condition: (service or process or removal) and not (restart or 1 of agent_*)
 advice:
   means: Somebody stopped a virus scanner, a log or the agent, so that what follows may go unseen.
   check: Find out whether an administrator was updating or repairing that program.
@@ -94,7 +95,8 @@ detection:
     CommandLine|re|i:
       - 'netsh[.exe"]* +adv\w* +set +\w+ +(state +off|firewallpolicy +allowinbound)'
       - 'netsh[.exe"]* +firewall +set +opmode +(mode *= *)?disable'
-      - 'set-netfirewallprofile [^;|&]{0,80}(-enabled[ :]+\W?(false|0)|-defaultinboundaction +allow)'
+      # Ansible's module has this line with a variable, also when it turns the firewall on.
+      - 'set-netfirewallprofile (?!-name \$profile )[^;|&]{0,80}(-enabled[ :]+\W?(false|0)|-defaultinboundaction +allow)'
       - 'enablefirewall\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0+\b'
   opens_for_intruder:
     CommandLine|re|i:
@@ -116,7 +118,8 @@ detection:
   clears:
     CommandLine|re|i:
       - 'wevtutil[.exe"]* +(cl|clear-log) '
-      - '\b(clear|remove)-eventlog +[-"''$\w]'
+      - '\bclear-eventlog +[-"''$\w]'
+      - '\bremove-eventlog +(-logname +)?\W?(security|system|application)\b'
       - '(\bcall +cleareventlog|\.cleareventlog\(|\.clearlog\()'
       - '\b(del|erase|remove-item|rm) [^;|&]{0,40}\\winevt\\logs\\(?!archive-)'
   condition: clears
@@ -160,6 +163,7 @@ detection:
   tampers:
     CommandLine|contains:
       - AmsiUtils
+      - \*iUtils
       - amsiInitFailed
       - AmsiScanBuffer
       - amsiContext

@@ -87,10 +87,7 @@ detection:
       - '(adsisearcher|directorysearcher|dsquery|-ldapfilter).{0,120}(serviceprincipalname=\*|admincount=1|803:=4194304)'
       - 'get-aduser [^;|&]{0,60}(serviceprincipalname +-(ne|like) +\W*(null|\*\W)|doesnotrequirepreauth +-eq)'
       - 'get-adcomputer [^;|&]{0,30}-filter +\W?\*[^;|&]{0,60}ms-mcs-admpwd\b'
-  repetition:
-    Image|endswith: \net1.exe
-    ParentImage|endswith: \net.exe
-  condition: asks and not repetition
+  condition: asks
 advice:
   means: Somebody asked which accounts and domains are worth attacking, as intruders do soon after they arrive.
   check: Ask the user whether they ran the command, and why.

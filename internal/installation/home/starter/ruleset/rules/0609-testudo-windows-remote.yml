@@ -14,18 +14,22 @@ detection:
   by_service_or_task:
     CommandLine|re|i:
       - '\bsc[.exe"]* +\\\\\S+ +(create|config [^;|&]*binpath)'
-      - 'schtasks(?=[^;|&]* [-/]s )[^;|&]* [-/]create\b'
+      - 'schtasks(?=[^;|&]{0,200} [-/]s +[\w\\$%])[^;|&]{0,200} [-/]create\b'
   by_dcom:
-    CommandLine|contains: [.ExecuteShellCommand(, 9BA05972-F6A8-11CF-A442-00A0C90A8F39]
+    CommandLine|contains: [.ExecuteShellCommand(, MMC20.Application, 9BA05972-F6A8-11CF-A442-00A0C90A8F39]
   # Administrators use PsExec and winrs too, mostly for a named program, and without a password.
   by_remote_shell:
     CommandLine|re|i:
-      - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( [-/][cp] |\b(cmd|powershell|rundll32)\b|\\(temp|public|programdata)\\)'
+      - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( [-/][cp] |\bcmd[.exe"]*$|\b(powershell|rundll32|whoami)\b|\\(temp|public|programdata)\\)'
       - '(psexec|paexec)(64)?[.exe"]* [^;|&]*-(s|si|is|sid) [^;|&]*\b(cmd|powershell)\b'
       - 'winrs[.exe"]* +[^;|&]*[-/]r(emote)?:[^;|&]*( [-/]p(assword)?:|\b(cmd|powershell|whoami)\b)'
+      - 'invoke-command [^;|&]*-computername [^;|&]{0,99}\{ *(start-process |& )?\W?c:\\(users\\public|programdata|windows\\temp)\\[-\w]+\.exe\W*\}'
   by_psexec_here:
     ParentImage|endswith: \PSEXESVC.exe
     Image|endswith: [\cmd.exe, \powershell.exe]
+  by_wmi_here:
+    ParentImage|endswith: \WmiPrvSE.exe
+    CommandLine|re|i: '/c +"?(whoami|nltest|net1? +(user|group))\b[^>]*$'
   by_tool:
     CommandLine|re|i: '\b(invoke-(wmiexec|smbexec|psexec|dcom)|sharpwmi|sharprdp|evil-winrm|(wmi|smb|at|dcom|ps)exec\.py)\b'
   condition: 1 of by_*
@@ -80,6 +84,7 @@ detection:
   opens:
     CommandLine|re|i:
       - 'fdenytsconnections\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0+\b'
+      - '(/d|-value) +0 [^;|&]{0,40}fdenytsconnections'
       - 'setallowtsconnections[ (]+1'
       - 'rdp-tcp[^;|&]{0,20}userauthentication\b[^;|&]{0,40}(/d|-value) +\W?0\b'
   takes_over:
@@ -147,7 +152,7 @@ logsource: {product: windows, category: process_creation, service: commands}
 detection:
   # A local forward, -L, is an administrator's everyday tool.
   reverse_ssh:
-    CommandLine|re: '(?i:\b(plink|ssh\.exe|ssh )[^;|&]*)-[fNTCq]*R *[\w.:]*\d'
+    CommandLine|re: '(?i:\b(plink|ssh\.exe|ssh )[^;|&]*)(?<= )-[fNTCq]*R *[\w.:]*\d'
   forwards_port:
     CommandLine|re|i: 'portproxy +(add|set) +v[46]'
   tool:

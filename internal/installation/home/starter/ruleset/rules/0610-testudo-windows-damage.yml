@@ -23,7 +23,7 @@ detection:
       - 'get-vbrbackup *\| *remove-vbrbackup'
   # Backup jobs drop their oldest copy, or the one that they have just used.
   retention:
-    CommandLine|re|i: '^(?!.*(delete.*delete|[/ ]all\b)).*(/oldest|/shadow=|where \W?id=|-deleteoldest|-keepversions:[1-9])'
+    CommandLine|re|i: '^(?!.*(delete.*delete|[/ ]all\b)).*(/oldest|/shadow=|-deleteoldest|-keepversions:[1-9])'
   condition: (shadow_copies or backups) and not retention
 advice:
   means: Somebody deleted the shadow copies or backups, as ransomware does before it encrypts.
@@ -66,16 +66,13 @@ detection:
       - '(taskkill|stop-process)[^;|&]{0,30}\b(veeam|sqlservr|sqlwriter|oracle\.exe|beserver)'
       - '\bstop +[^;|&]+ /y *&+ *net +stop +[^;|&]+ /y *&+ *net +stop '
       - 'get-service [^;|&]*(veeam|backup)[^;|&]*\| *stop-service[^;|&]*-force'
-  repetition:
-    Image|endswith: \net1.exe
-    ParentImage|endswith: \net.exe
-  condition: forces and not repetition
+  condition: forces
 advice:
   means: Backups or databases were stopped by force, as ransomware does to get at their files.
   check: Find out at once whether an administrator is updating them.
   do: If not, disconnect the host, and make sure that your backups are offline and intact.
 ---
-title: A command wipes or locks a drive
+title: A command wipes or locks data
 id: 5c2a719a-ae94-4ec6-b8a1-e4c99789dd0d
 name: windows_drive_wiped
 level: medium
@@ -93,9 +90,10 @@ detection:
     CommandLine|re|i:
       - 'manage-bde[^;|&]* -(forcerecovery|fr)\b'
       - 'manage-bde[^;|&]* -on [^;|&]*-(pw|password)\b'
+      - '-recurse\b.{0,400}createencryptor.{0,400}(remove-item|::delete|\.locked)'
   condition: wipes or locks
 advice:
-  means: Data was erased beyond recovery, or a drive was locked with a password.
+  means: Data was erased beyond recovery, or encrypted with a key that you may not have.
   check: Find out at once whether an administrator is retiring or encrypting this drive.
   do: If not, disconnect the host without restarting it, and make sure that your backups are offline and intact.
 ---
@@ -129,7 +127,7 @@ detection:
   into_open_folder:
     CommandLine|re|i: '(\\users\\public(\\\w+)?|env:public|\\programdata|\\perflogs|\\windows\\te?mp|\\windows\\tasks|\$recycle\.bin)\\[^\\" ]+\.(zip|7z|rar|tgz|tar)\b'
   with_password:
-    CommandLine|re|i: ' -p\S.*(\\temp\\[^\\]+\.(7z|zip|rar)| -v\d+[mg])| -v\d+[mg].* -p\S|\\temp\\[^\\]+\.(7z|zip|rar).* -p\S'
+    CommandLine|re|i: ' -p\S.*(\\temp\\[^\\]+\.(7z|zip|rar)| -v\d+m)| -v\d+m.* -p\S|\\temp\\[^\\]+\.(7z|zip|rar).* -p\S'
   with_hidden_names:
     CommandLine|re|i: ' a [^;|&]*-hp\S'
   logs_for_support:
@@ -151,13 +149,13 @@ detection:
   rclone:
     CommandLine|re|i: '(rclone|\.exe)[.exe"]* +(copy|sync|move) [^;|&]* \W?[-\w]{2,}:'
   rclone_sign:
-    - CommandLine|re|i: '\bmega\w*:|--(multi-thread-streams|ignore-existing|no-check-certificate|auto-confirm|max-age)'
+    - CommandLine|re|i: '\bmega\w*:|--(multi-thread-streams|ignore-existing|no-check-certificate|auto-confirm|config[ =]\S*\\(public|temp)\\)'
     - Image|contains: [\Users\, \Temp\, \PerfLogs\]
     - Image|re|i: '\\programdata\\(?!chocolatey)'
   uploads:
     CommandLine|re|i:
       - '\bcurl[.exe"]* ([^;|&]* )?(-t |--upload-file|(-f|--form|-d|--data-binary) +\W?(\w+=)?@)'
-      - '(-infile |\.uploadfile\(|-transfertype +upload)'
+      - '(-infile |\.upload(file|data)\(|-transfertype +upload|-body [^;|&]{0,30}(readallbytes|get-content))'
   to_outside:
     - CommandLine|re|i: '(https?|ftps?)://(?!10\.|127\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)\d+\.\d+\.\d+\.\d+'
     - CommandLine|contains: [transfer.sh, temp.sh/, //file.io, gofile.io, bashupload.com, 0x0.st, api.telegram.org, discord.com/api, dropboxapi.com]
