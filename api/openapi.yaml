@@ -11028,6 +11028,24 @@ components:
             only member, `unparsed`.
           type: object
           additionalProperties: true
+        advice:
+          $ref: '#/components/schemas/Advice'
+
+    Advice:
+      description: >-
+        The advice of a rule, as the answering node has it now. The alerts of a list lack it. Each
+        member may be absent.
+      type: object
+      properties:
+        means:
+          description: What the alert means.
+          type: string
+        check:
+          description: What to check.
+          type: string
+        do:
+          description: What to do.
+          type: string
 
     AlertGap:
       description: Alerts that are missing from an answer.
@@ -12063,7 +12081,7 @@ components:
         details:
           description: >-
             The rule's conditions and options, by element name. A Sigma rule has `sigma`, with the
-            members of an alert's `rule.sigma`, and `line`. It may have `name`, `logsource`, `counts`
+            members of an alert's `rule.sigma`, and `line`. It may have `advice`, `name`, `logsource`, `counts`
             (the rules of a correlation) and `left_out` (why it isn't in use).
           type: object
 
@@ -12113,10 +12131,12 @@ components:
         alert:
           description: Whether the event would raise an alert, of an XML rule or a Sigma rule.
           type: boolean
+        advice:
+          $ref: '#/components/schemas/Advice'
         sigma:
           description: >-
             The Sigma rules that match, each with `id`, `level`, `title`, `uuid`, `author`, `file`,
-            `line`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
+            `line`, `advice`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
           type: array
           items: {type: object}
         codemsg: {type: integer}

@@ -61,6 +61,18 @@ type Address struct {
 	Scan Scan `json:"scan,omitempty,omitzero"`
 }
 
+// Advice The advice of a rule, as the answering node has it now. The alerts of a list lack it. Each member may be absent.
+type Advice struct {
+	// Check What to check.
+	Check string `json:"check,omitempty,omitzero"`
+
+	// Do What to do.
+	Do string `json:"do,omitempty,omitzero"`
+
+	// Means What the alert means.
+	Means string `json:"means,omitempty,omitzero"`
+}
+
 // Agent An agent. Members without a value are left out, as are those that `select` doesn't name.
 type Agent struct {
 	// ConfigSum The MD5 checksum of the agent's `agent.conf`.
@@ -169,6 +181,8 @@ type AgentSummary struct {
 
 // Alert An alert or an archived event, with a summary.
 type Alert struct {
+	// Advice The advice of a rule, as the answering node has it now. The alerts of a list lack it. Each member may be absent.
+	Advice    Advice `json:"advice,omitempty,omitzero"`
 	AgentID   string `json:"agent_id"`
 	AgentName string `json:"agent_name"`
 
@@ -1241,6 +1255,9 @@ type LogSources struct {
 
 // Logtest The result of a test event.
 type Logtest struct {
+	// Advice The advice of a rule, as the answering node has it now. The alerts of a list lack it. Each member may be absent.
+	Advice Advice `json:"advice,omitempty,omitzero"`
+
 	// Alert Whether the event would raise an alert, of an XML rule or a Sigma rule.
 	Alert   bool `json:"alert,omitempty,omitzero"`
 	Codemsg int  `json:"codemsg,omitempty,omitzero"`
@@ -1251,7 +1268,7 @@ type Logtest struct {
 	// Output The decoded event with the rule that matched, in the form of an alert.
 	Output map[string]any `json:"output,omitempty,omitzero"`
 
-	// Sigma The Sigma rules that match, each with `id`, `level`, `title`, `uuid`, `author`, `file`, `line`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
+	// Sigma The Sigma rules that match, each with `id`, `level`, `title`, `uuid`, `author`, `file`, `line`, `advice`, `alert`, `alert_reason` and, if it raises one, the alert as `output`.
 	Sigma []map[string]any `json:"sigma,omitempty,omitzero"`
 
 	// Token Continues the session in a later request.
@@ -1574,7 +1591,7 @@ type Route struct {
 type Rule struct {
 	Description string `json:"description,omitempty,omitzero"`
 
-	// Details The rule's conditions and options, by element name. A Sigma rule has `sigma`, with the members of an alert's `rule.sigma`, and `line`. It may have `name`, `logsource`, `counts` (the rules of a correlation) and `left_out` (why it isn't in use).
+	// Details The rule's conditions and options, by element name. A Sigma rule has `sigma`, with the members of an alert's `rule.sigma`, and `line`. It may have `advice`, `name`, `logsource`, `counts` (the rules of a correlation) and `left_out` (why it isn't in use).
 	Details         map[string]any `json:"details,omitempty,omitzero"`
 	Filename        string         `json:"filename,omitempty,omitzero"`
 	Gdpr            []string       `json:"gdpr,omitempty,omitzero"`

@@ -13,10 +13,12 @@ import (
 	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/mitre"
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
+	"testudo/internal/analysis/rules/advice"
 	"testudo/internal/analysis/rules/ruleset"
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/settings"
@@ -99,6 +101,7 @@ func newAnalysis(
 	}
 	s.onClose(s.analyser.Close)
 	s.events = s.analyser
+	b.rules = s.analyser.Rules
 	if db.moves != nil {
 		db.moves.analyser = s.analyser
 		db.moves.hosts = modules.Hosts()
@@ -251,4 +254,12 @@ func newLabels(b *base, cfg *config.Config, db *database) *agentlabels.LabelCach
 		o.Own = append(o.Own, alert.Label{Key: l.Key, Value: l.Value, Hidden: l.Hidden})
 	}
 	return agentlabels.NewLabelCache(db.queries, o)
+}
+
+// advise is the event.Adviser of the ruleset in use.
+func (b *base) advise(c event.Citation) (event.Advice, string) {
+	if b.rules == nil {
+		return advice.For(nil, c)
+	}
+	return advice.For(b.rules(), c)
 }

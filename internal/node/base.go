@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/vulnerability/finding"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/daily"
+	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
@@ -61,6 +62,8 @@ type base struct {
 	recheckGuard diskwatch.Guard
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
+
+	rules func() *ruleset.Ruleset // set by newAnalysis; nil if another program analyses events
 
 	balancers export.Checks
 

@@ -47,7 +47,7 @@ func newHTTPAPI(
 		Indexer:          searches.indexed,
 		Bucket:           searches.bucket,
 	})
-	s.alerts = searchapi.New(alerts)
+	s.alerts = searchapi.New(alerts).WithAdvice(b.advise)
 	if !audit.allowsAPI {
 		return s
 	}

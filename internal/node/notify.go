@@ -188,16 +188,16 @@ func allDestinations(
 	return slices.Concat(all, indexer.Destinations(o), bucketout.Destinations(uploads)), counts, nil
 }
 
-func mailDestinations(_ *base, cfg *config.Config) ([]forward.Destination, error) {
+func mailDestinations(b *base, cfg *config.Config) ([]forward.Destination, error) {
 	if !cfg.Notifications.Mail.Enabled {
 		return nil, nil
 	}
-	return mail.Destinations(&cfg.Notifications.Mail, cfg.Home)
+	return mail.Destinations(&cfg.Notifications.Mail, cfg.Home, b.advise)
 }
 
 func integrationDestinations(b *base, cfg *config.Config) (all []forward.Destination, err error) {
 	options := integration.Options{
-		Home: b.home, Release: b.homeRelease(), Node: cfg.Cluster.NodeName, PageURL: cfg.PageURL(),
+		Home: b.home, Release: b.homeRelease(), Node: cfg.Cluster.NodeName, PageURL: cfg.PageURL(), Advise: b.advise,
 		Debug: func() bool { return b.log.Enabled(context.Background(), slog.LevelDebug) },
 	}
 	for i := range cfg.Notifications.Integrations {

@@ -35,8 +35,9 @@ type Rule struct {
 	Level       int
 	Description string  // text of <description>, with $(field) placeholders not yet expanded
 	Groups      string  // comma-separated, as in "syslog,sshd,"
-	CVE, Info   *string // texts of the <cve> and <info> elements; nil without them
+	CVE, Info   *string // texts of the <cve> and <info> elements, except for advice; nil without them
 	Mitre       []Technique
+	OwnAdvice   Advice // as written; see Rule.Advice
 
 	Context   bool // true for a frequency rule (if_matched_*), whose alerts include Frequency
 	Frequency int  // the "frequency" attribute; 2 if not given

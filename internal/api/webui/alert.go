@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/advice"
 	"testudo/internal/api/functions/alertsearch"
 )
 
@@ -24,6 +26,8 @@ type alertPage struct {
 	IsUpdate    bool
 	Rule        *ruleSource // also nil if the rule is gone or the user may not read it
 	Explanation *explanation
+	Advice      event.Advice
+	AdviceNote  string       // why the advice is left out
 	Thread      *groupThread // nil for an archived event
 	Silence     string       // the URL of "Silence this"; empty if it isn't offered
 
@@ -51,6 +55,7 @@ func (h *Handler) alert(r *request) (content, error) {
 	}
 	if !page.IsUpdate && a.Rule != 0 {
 		page.Rule, page.Explanation = h.ruleSource(r, a.Rule), h.explainAlert(r, a.JSON)
+		page.Advice, page.AdviceNote = advice.For(h.loadedRules(), a.Citation())
 		if !a.Position.Archive && r.who.Permissions.AllowsAny("rules:update") {
 			page.Silence = prefix + "silence/" + alertPlace(&a.Row)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module/winevent"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
@@ -44,6 +45,7 @@ type trialResult struct {
 	RuleID  int // 0 if no XML rule fired
 	Output  *logtest.Output
 	Report  *explain.Report
+	Advice  event.Advice // of the XML rule
 	Sigma   []explain.SigmaMatch
 }
 
@@ -134,7 +136,7 @@ func (p *trialPage) run(r *request, session *logtest.Client) error {
 }
 
 func newTrialResult(log string, a *logtest.Answer) trialResult {
-	t := trialResult{Log: log, Output: a.Data.Output, Sigma: a.Data.Sigma}
+	t := trialResult{Log: log, Output: a.Data.Output, Advice: a.Data.Advice, Sigma: a.Data.Sigma}
 	for _, message := range a.Data.Messages {
 		if kind, text, _ := strings.Cut(message, ": "); kind != "INFO" {
 			t.Warnings = append(t.Warnings, text)

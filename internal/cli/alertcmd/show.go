@@ -1,12 +1,14 @@
 package alertcmd
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/event"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/cli/command"
 	"testudo/internal/ops/alertclient"
@@ -21,7 +23,8 @@ type alertsShowCmd struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*alertsShowCmd) Help() string {
-	return "It prints every field under the name that a query takes. " + incompleteHelp
+	return "It prints every field under the name that a query takes. If the rule has advice, it ends with what the alert means, " +
+		"what to check and what to do. " + incompleteHelp
 }
 
 // Run prints one alert.
@@ -51,9 +54,9 @@ func (c *alertsShowCmd) print(s *alertSearch) error {
 	case a.Item == nil:
 		err = errors.New("the node's answer has no alert")
 	case c.JSON:
-		err = command.WritePlainJSON(s.Out, a.Item.Alert)
+		err = command.WritePlainJSON(s.Out, json.RawMessage(a.Item.Advice.AddTo(a.Item.Alert)))
 	default:
-		err = s.Print(alertFields(a.Item))
+		err = s.Print(alertFields(a.Item) + adviceText(a.Item.Advice))
 	}
 	if err != nil {
 		return err
@@ -84,6 +87,18 @@ func alertFields(item *searchapi.Item) string {
 			fmt.Fprintf(&b, "%-*s  %s\n", width, name, terminal.Printable(strings.ReplaceAll(line, "\t", " ")))
 			name = ""
 		}
+	}
+	return b.String()
+}
+
+// adviceText returns a paragraph with a line for each part of the advice, or "".
+func adviceText(advice event.Advice) string {
+	var b strings.Builder
+	for i, part := range advice.Parts() {
+		if i == 0 {
+			b.WriteString("\n")
+		}
+		fmt.Fprintf(&b, "%-14s  %s\n", part.Title+":", terminal.Printable(part.Text))
 	}
 	return b.String()
 }

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/author/logtest"
+	"testudo/internal/analysis/event"
 	"testudo/internal/cli/command"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/terminal"
@@ -54,7 +55,7 @@ func (s *logtestSession) text(a *logtest.Answer, line string, number int) string
 	if steps := report.StepLines(s.All); steps != nil {
 		lines = append(append(lines, steps...), "")
 	}
-	lines = slices.Concat(lines, resultLines(a.Data.Output, report), s.sigmaLines(a))
+	lines = slices.Concat(lines, resultLines(a.Data.Output, report), adviceLines(a.Data.Advice), s.sigmaLines(a))
 	if report.Rule != nil {
 		lines = append(lines, "")
 		for _, answer := range report.Rule.Lines() {
@@ -106,6 +107,13 @@ func alertLine(alerts bool, reason string, withReason bool) string {
 	return line
 }
 
+func adviceLines(advice event.Advice) (lines []string) {
+	for _, part := range advice.Parts() {
+		lines = append(lines, fmt.Sprintf("%-8s %s", part.Key, part.Text))
+	}
+	return lines
+}
+
 // sigmaLines formats each Sigma rule that has matched, and says whether it raises an alert.
 func (s *logtestSession) sigmaLines(a *logtest.Answer) (lines []string) {
 	for _, m := range a.Data.Sigma {
@@ -119,6 +127,7 @@ func (s *logtestSession) sigmaLines(a *logtest.Answer) (lines []string) {
 			lines = append(lines, "why      "+reason)
 		}
 		lines = append(lines, alertLine(m.Alert, m.AlertReason, !m.Alert || s.Explain || s.All))
+		lines = append(lines, adviceLines(m.Advice)...)
 	}
 	return lines
 }

@@ -8,7 +8,11 @@ import (
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/bucketout"
+	"testudo/internal/analysis/rules/advice"
+	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/service"
 	"testudo/internal/analysis/spool"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/searchapi"
@@ -84,8 +88,14 @@ func (s *Source) fromFiles(ctx context.Context, r searchapi.Request, whyAlone st
 		}
 	}
 	coverage.Outages = outage.Stored(s.node.Where)
-	search := searchapi.OfStore(s.store, cluster.NodeName, whyAlone, coverage)
+	search := searchapi.OfStore(s.store, cluster.NodeName, whyAlone, coverage).WithAdvice(s.advise)
 	return search.Run(ctx, searchapi.Operator(), r)
+}
+
+// advise is the event.Adviser of a stopped node.
+func (s *Source) advise(c event.Citation) (event.Advice, string) {
+	set, _, _ := ruleset.Load(s.node.Where, service.RulesetSettings(&s.cfg.Analysis)) // a broken ruleset mustn't hide the alert
+	return advice.For(set, c)
 }
 
 // RefusalStatus returns the HTTP status with which a source has refused a request, or else 0.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/sigma"
 )
@@ -20,6 +21,8 @@ type SigmaMatch struct {
 	UUID   string `json:"uuid,omitempty"`
 	Author string `json:"author,omitempty"`
 	Place
+
+	Advice event.Advice `json:"advice,omitzero"`
 
 	Measured string   `json:"measured,omitempty"` // measured value of a correlation, such as "event_count 3 for User=bob"
 	Reasons  []string `json:"reasons,omitempty"`  // why a detection matches, if the steps were asked for
@@ -48,6 +51,7 @@ func (x *Explainer) CloseWindows(before time.Time) (matches []SigmaMatch) {
 func (x *Explainer) sigmaMatch(f *engine.Finding) SigmaMatch {
 	r := f.Rule
 	m := SigmaMatch{ID: r.ID, Level: r.Level, Title: r.Sigma.Title, UUID: r.Sigma.UUID, Author: r.Sigma.Author, Place: Place{r.File, r.Line}}
+	m.Advice = r.Advice()
 	if m.Alert, m.AlertReason = x.ruleAlerts(&r.Rule); m.Alert {
 		m.Output = x.Render(f.Event, &f.Verdict)
 	}

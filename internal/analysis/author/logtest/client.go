@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/author/explain"
+	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/unixsock"
 )
@@ -57,7 +58,8 @@ type Answer struct {
 		Token       string
 		Messages    []string
 		Alert       bool
-		Output      *Output // nil if the line wasn't analysed
+		Output      *Output      // nil if the line wasn't analysed
+		Advice      event.Advice // of the XML rule
 		Sigma       []explain.SigmaMatch
 		Explanation *Explanation // nil if the server is Wazuh
 	}

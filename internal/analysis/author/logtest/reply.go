@@ -26,6 +26,7 @@ type data struct {
 	Alert      *bool           `json:"alert,omitempty"`
 	Code       *int            `json:"codemsg,omitempty"` // 0 normally, 1 with warnings, -1 with errors
 
+	Advice      event.Advice         `json:"advice,omitzero"` // of the XML rule
 	Sigma       []explain.SigmaMatch `json:"sigma,omitempty"`
 	Explanation *Explanation         `json:"explanation,omitempty"`
 }

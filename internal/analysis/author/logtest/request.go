@@ -272,6 +272,9 @@ func (s *Server) processing(parameters fields, d *data) error {
 		d.warn("The line holds %d events. This is the result with the highest level.", r.events)
 	}
 	d.Output, d.Alert = r.output, &r.alert
+	if r.rule != nil {
+		d.Advice = r.rule.Advice()
+	}
 	d.addSigma(r.report.Sigma)
 	if d.Explanation != nil {
 		d.Explanation.Report = r.report

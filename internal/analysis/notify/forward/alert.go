@@ -45,6 +45,8 @@ type Alert struct {
 	// message about a match names the author.
 	SigmaID, SigmaAuthor string
 
+	Advice event.Advice // see LookUpAdvice
+
 	// CutTo is set by a destination that sends only a part of the alert, to the number of
 	// bytes that it had room for. The Forwarder counts such alerts and warns of them.
 	CutTo int
@@ -114,6 +116,15 @@ func (a *Alert) Credit() string {
 		credit += " by " + a.SigmaAuthor
 	}
 	return strings.Join(strings.Fields(credit), " ")
+}
+
+// LookUpAdvice sets a.Advice. advise may be nil.
+func (a *Alert) LookUpAdvice(advise event.Adviser) {
+	if advise == nil {
+		return
+	}
+	c := event.Citation{RuleID: a.RuleID, Description: a.Description, Location: a.Location, Sigma: event.SigmaRule{UUID: a.SigmaID}}
+	a.Advice, _ = advise(c) // a message has no room for the reason why it lacks advice
 }
 
 // locate records that a is the last record that r has returned.

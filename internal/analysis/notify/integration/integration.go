@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/wazuhversion"
@@ -25,6 +26,8 @@ type Options struct {
 	Release *wazuhversion.Current // decides the programs' arguments; nil means 4.7.5
 
 	Node, PageURL string // for links to alerts; without PageURL there are none
+
+	Advise event.Adviser // may be nil
 }
 
 // integration is one <integration> section.
@@ -131,6 +134,7 @@ func (i *integration) encode(a *forward.Alert) ([]byte, error) {
 	if err := i.open(); err != nil {
 		return nil, err
 	}
+	a.LookUpAdvice(i.o.Advise)
 	body, err := i.webhook.payload(newMessage(a, i.o.PageURL, i.o.Node))
 	if err != nil {
 		return nil, forward.Rejected(fmt.Errorf("encode the alert: %w", err))

@@ -83,6 +83,20 @@ func (m *message) facts() []fact {
 	}, func(f fact) bool { return strings.TrimSpace(f.value) == "" })
 }
 
+// advice returns the lines of the rule's advice. A message for several rules has none.
+func (m *message) advice() (facts []fact) {
+	if m.Fold != nil && m.Fold.RuleID == 0 {
+		return nil
+	}
+	for _, part := range m.Advice.Parts() {
+		facts = append(facts, fact{part.Title, part.Text})
+	}
+	return facts
+}
+
+// logRoom returns the limit for the log in a chat message, which shares its room with the advice.
+func (m *message) logRoom() int { return maxLog - len(m.advice())*adviceRoom }
+
 // fit escapes text, if escape isn't nil, and cuts the result to limit UTF-16 units. A cut text
 // ends in "…", after a whole character or escape.
 func fit(text string, limit int, escape func(string) string) string {

@@ -97,6 +97,8 @@ const (
 	maxTitle = 256
 	maxFact  = 256
 	maxLog   = 3000
+
+	adviceRoom = maxFact + 32 // for a part of the advice, with its title
 )
 
 // slackText escapes Slack's control characters, so that a log's text can't mention users or
@@ -106,7 +108,7 @@ var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Repl
 // slackAttachment has the members of Wazuh's Slack integration, because <options> overrides
 // them by name.
 func slackAttachment(m *message) object {
-	facts := m.facts()
+	facts := append(m.advice(), m.facts()...)
 	fields := make([]object, 0, len(facts))
 	for _, f := range facts {
 		fields = append(fields, object{"title": f.name, "value": fit(f.value, maxFact, slackText)})
@@ -114,7 +116,7 @@ func slackAttachment(m *message) object {
 	title := fit(m.title(), maxTitle, slackText)
 	return object{
 		"color": []string{"good", "warning", "danger"}[m.severity()], "pretext": "WAZUH Alert", "title": title, "fallback": title,
-		"text": fit(m.log(), maxLog, slackText), "fields": fields, "ts": m.root.Get("id").Text(),
+		"text": fit(m.log(), m.logRoom(), slackText), "fields": fields, "ts": m.root.Get("id").Text(),
 		"mrkdwn_in": []string{"pretext"}, // the other members are plain text
 	}.with("title_link", m.link)
 }
@@ -129,11 +131,11 @@ func teamsCard(m *message) object {
 	block := func(runs ...object) object { return object{"type": "RichTextBlock", "inlines": runs} }
 	colour := []string{"Good", "Warning", "Attention"}[m.severity()]
 	body := []object{block(run(m.title(), maxTitle).with("weight", "Bolder").with("size", "Medium").with("color", colour))}
-	for _, f := range m.facts() {
+	for _, f := range append(m.advice(), m.facts()...) {
 		body = append(body, block(run(f.name+": ", maxFact).with("weight", "Bolder"), run(f.value, maxFact)).with("spacing", "Small"))
 	}
 	if m.log() != "" {
-		body = append(body, block(run(m.log(), maxLog).with("fontType", "Monospace")))
+		body = append(body, block(run(m.log(), m.logRoom()).with("fontType", "Monospace")))
 	}
 	card := object{"type": "AdaptiveCard", "version": "1.2", "body": body, "msteams": object{"width": "Full"}}
 	if m.link != "" {
@@ -149,6 +151,9 @@ var discordText = strings.NewReplacer(`\`, `\\`, "*", `\*`, "_", `\_`, "~", `\~`
 func discordMessage(m *message) object {
 	facts := m.facts()
 	fields := make([]object, 0, len(facts))
+	for _, f := range m.advice() {
+		fields = append(fields, object{"name": f.name, "value": fit(f.value, maxFact, discordText)})
+	}
 	for _, f := range facts {
 		fields = append(fields, object{"name": f.name, "value": fit(f.value, maxFact, discordText), "inline": true})
 	}
@@ -158,7 +163,7 @@ func discordMessage(m *message) object {
 	embed := object{
 		"title": fit(m.title(), maxTitle, discordText), "fields": fields,
 		"color": []int{0x2e8b57, 0xe0a000, 0xc03030}[m.severity()], "timestamp": m.Time.Format(time.RFC3339Nano),
-	}.with("description", fit(strings.TrimSpace(m.log()), maxLog, discordText))
+	}.with("description", fit(strings.TrimSpace(m.log()), m.logRoom(), discordText))
 	return object{"embeds": []object{embed}, "allowed_mentions": object{"parse": []string{}}}
 }
 
@@ -198,8 +203,9 @@ func dedupKey(m *message) string {
 // pagerDutyEvent returns an event for the Events API v2.
 func pagerDutyEvent(m *message) object {
 	const maxSummary, maxSource, maxDetails = 1024, 255, 500_000 // an event may have 512 KB
-	var details any = json.RawMessage(m.record)
-	if len(m.record) > maxDetails {
+	record := m.Advice.AddTo(m.record)
+	var details any = json.RawMessage(record)
+	if len(record) > maxDetails {
 		details = object{"id": m.root.Get("id").Text(), "full_log": fit(m.log(), maxLog, nil), "note": "The whole alert is too large for PagerDuty."}.
 			with("rule", fit(m.Credit(), maxLog, nil))
 	}

@@ -46,6 +46,7 @@ var (
 	// except below the members whose fields depend on the event.
 	knownField = lazyregexp.New(`^(?:alert|link|count|api_key|timestamp|event_timestamp|id|location|full_log|previous_log|previous_output|` +
 		`rule(?:\.(?:id|level|description|groups|firedtimes|frequency|mail|cve|info|pci_dss|cis|gdpr|gpg13|hipaa|nist_800_53|tsc|mitre(?:\.(?:id|tactic|technique))?))?|` +
+		`advice(?:\.(?:means|check|do))?|` +
 		`GeoLocation(?:\.(?:ip|country_code|country_name|region_name|city_name|asn|as_org|location(?:\.(?:lat|lon))?))?|` +
 		`rule\.sigma(?:\.(?:id|title|author|level|status|description|tags|falsepositives))?|` +
 		`agent(?:\.(?:id|name|ip|device))?|manager(?:\.name)?|cluster(?:\.(?:name|node))?|(?:data|syscheck|decoder|predecoder|agentless|agent\.labels)(?:\.[^.]+)*)$`)
@@ -201,6 +202,9 @@ func (m *message) lookUp(field string) (text string, value cjson.Value) {
 		value, _ = new(cjson.Document).Parse(strconv.Itoa(m.count())) // a number is valid JSON
 	case "alert":
 	default:
+		if strings.HasPrefix(field, "advice") {
+			value, _ = new(cjson.Document).Parse(string(m.Advice.AddTo(m.record))) // the record is valid JSON
+		}
 		for name := range strings.SplitSeq(field, ".") {
 			value = value.Get(name)
 		}

@@ -39,6 +39,9 @@ func writeNotification(b *strings.Builder, a *forward.Alert, fromText bool) {
 			b.WriteString(field[0] + oneLine(field[1]) + "\r\n")
 		}
 	}
+	for _, part := range a.Advice.Parts() {
+		b.WriteString(part.Title + ": " + part.Text + "\r\n")
+	}
 	log := logOf(a, fromText)
 	if len(log) > maxLog {
 		log, a.CutTo = cut(log, maxLog)+shortened, maxLog

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lazyregexp"
@@ -36,8 +37,8 @@ type recipient struct {
 
 // Destinations returns one destination for each address and format, so that an address
 // which the server refuses doesn't hold up the others. dir is the working directory of
-// a sendmail program.
-func Destinations(c *config.Mail, dir string) ([]forward.Destination, error) {
+// a sendmail program. advise may be nil.
+func Destinations(c *config.Mail, dir string, advise event.Adviser) ([]forward.Destination, error) {
 	var order []recipient
 	filters := map[recipient][]forward.Filter{}
 	for _, rule := range append([]config.MailRule{{To: c.To}}, c.Rules...) {
@@ -60,7 +61,7 @@ func Destinations(c *config.Mail, dir string) ([]forward.Destination, error) {
 		for format := r.format + 1; format <= config.MailNoGroup; format++ {
 			moreUrgent = append(moreUrgent, filters[recipient{r.address, format}]...)
 		}
-		d := newDestination(c, r, dir)
+		d := newDestination(c, r, dir, advise)
 		d.Wants = func(a *forward.Alert) bool { return matchesAny(filters[r], a) && !matchesAny(moreUrgent, a) }
 		destinations[i] = d
 	}
@@ -71,7 +72,7 @@ func matchesAny(filters []forward.Filter, a *forward.Alert) bool {
 	return slices.ContainsFunc(filters, func(f forward.Filter) bool { return f.Match(a, a.Origin) || f.Match(a, a.ShownOrigin()) })
 }
 
-func newDestination(c *config.Mail, r recipient, dir string) forward.Destination {
+func newDestination(c *config.Mail, r recipient, dir string, advise event.Adviser) forward.Destination {
 	var answer string
 	var tokens tokenCache
 	d := forward.Destination{
@@ -79,6 +80,9 @@ func newDestination(c *config.Mail, r recipient, dir string) forward.Destination
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {
+			for _, a := range alerts {
+				a.LookUpAdvice(advise)
+			}
 			m := compose(c, r, alerts, time.Now())
 			if answer, err = deliver(ctx, dir, m, &tokens); err == nil && m.cutTo > 0 {
 				alerts[len(alerts)-1].CutTo = m.cutTo // all earlier ones are withheld

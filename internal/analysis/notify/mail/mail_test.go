@@ -41,7 +41,7 @@ func settings(server string) *config.Mail {
 
 func send(t *testing.T, c *config.Mail, alerts ...*forward.Alert) error {
 	t.Helper()
-	destinations, err := Destinations(c, t.TempDir())
+	destinations, err := Destinations(c, t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestDestinations(t *testing.T) {
 		{To: []string{"ops@example.com"}, Format: config.MailNoGroup, AlertFilter: config.AlertFilter{Level: 12, Location: "web-01"}},
 		{To: []string{"ops@example.com"}, Format: config.MailSMS, AlertFilter: config.AlertFilter{Level: 10, RuleIDs: []int{5712}}},
 	}
-	destinations, err := Destinations(c, "")
+	destinations, err := Destinations(c, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +240,7 @@ func TestSMTP_LocalUsersAndTheAnswer(t *testing.T) {
 	s.start(t)
 	c := settings(s.address)
 	c.From, c.To = "node", []string{"root", "jörg@example.com"}
-	destinations, err := Destinations(c, "")
+	destinations, err := Destinations(c, "", nil)
 	check.Must(t, err)
 	for _, d := range destinations {
 		check.Must(t, d.Send(t.Context(), []*forward.Alert{alert(t, 7, "ö", `"full_log":"ö"`)}))

@@ -148,12 +148,25 @@ func (w *Worker) describe(r *rule.Rule) string {
 var GaveUpRule = &event.Rule{
 	ID: 12, Level: 10, Groups: "testudo,search_limit,", AlwaysLog: true, NoCounter: true,
 	Description: "A pattern gave up on an event, which may hide an attack.",
+	OwnAdvice: event.Advice{
+		Means: "A rule or decoder needed too long for an event, so the event wasn't fully checked.",
+		Check: "Read the log for signs of an attack, and see whether the named rule or decoder is your own.",
+		Do:    "If the log is ordinary, simplify the pattern; 'testudo logtest' shows whether it still gives up.",
+	},
+}
+
+// gaveUpStart begins the description of each alert of GaveUpRule.
+const gaveUpStart = "A pattern of "
+
+// IsGaveUpAlert reports whether an alert is of GaveUpRule, and not of a user's rule with its id.
+func IsGaveUpAlert(id int, description string) bool {
+	return id == GaveUpRule.ID && strings.HasPrefix(description, gaveUpStart)
 }
 
 // GaveUpVerdict returns the verdict of the further alert about an event that has a GaveUp.
 func GaveUpVerdict(e *event.Event) *event.Verdict {
 	return &event.Verdict{
 		Rule:        GaveUpRule,
-		Description: "A pattern of " + strings.Join(e.GaveUp, ", ") + " gave up on an event of agent " + e.AgentID + ", which may hide an attack.",
+		Description: gaveUpStart + strings.Join(e.GaveUp, ", ") + " gave up on an event of agent " + e.AgentID + ", which may hide an attack.",
 	}
 }

@@ -17,7 +17,8 @@ type draft struct {
 
 	rank int // sort key among siblings, highest first
 
-	shown       event.Rule // holds only the flags from <options> and the MITRE entries
+	shown       event.Rule // holds only the flags from <options>, the MITRE entries and the advice
+	advised     []string   // the keys of the advice that the rule has written, even if empty
 	groups      string
 	description *string
 	info, cve   *string

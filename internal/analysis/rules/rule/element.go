@@ -170,9 +170,6 @@ func (f *file) language(d *draft, e *rulexml.Element, normal match.Language) (la
 	return language, false
 }
 
-// infoTypes lists the valid values of the type attribute of <info>.
-var infoTypes = []string{"text", "link", "cve", "osvdb"}
-
 // description parses the elements that are neither conditions nor references to other
 // rules. Most of them only affect how alerts look.
 func (f *file) description(d *draft, name string, e *rulexml.Element) error {
@@ -193,15 +190,7 @@ func (f *file) description(d *draft, name string, e *rulexml.Element) error {
 	case "cve":
 		f.join(&d.cve, e, e.Text)
 	case "info":
-		if len(e.Attrs) > 0 {
-			a := e.Attrs[0]
-			if !strings.EqualFold(a.Name, "type") {
-				f.Advise("Its only attribute is type.").Fault("rules_op: Element info has invalid attribute \"%s\"", a.Name)
-			} else if !slices.Contains(infoTypes, a.Value) {
-				f.Advise("%s", rulexml.OneOf(a.Value, infoTypes...)).Fault("rules_op: Element info attribute \"%s\" has invalid value \"%s\"", a.Name, a.Value)
-			}
-		}
-		f.join(&d.info, e, e.Text)
+		f.info(d, e)
 	case "mitre":
 		f.mitre(d, e)
 	case "category":

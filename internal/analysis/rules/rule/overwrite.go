@@ -39,6 +39,7 @@ func (f *file) overwrite(old, d *draft) {
 	d.countedBySID, d.countedInGroup = old.countedBySID, old.countedInGroup
 	d.places = old.places
 	d.isShipped = old.isShipped
+	d.inheritAdvice(old.shown.OwnAdvice)
 	if old.builtInSet != nil {
 		d.inheritBuiltIn(old)
 	}

@@ -32,6 +32,7 @@ func (d *document) describe() *Rule {
 	r := &Rule{Name: textOf(d.Node, "name"), File: d.file, Line: d.Line}
 	r.Key = hashOf(cmp.Or(about.UUID, r.Name+"\n"+about.Title))
 	r.Rule = event.Rule{ID: FirstID + int(r.Key%idCount), Description: about.Title, Groups: "sigma,", Sigma: about}
+	r.OwnAdvice, _ = d.advice() // checkAdvice reports the mistake
 	if level := slices.Index(Levels, about.Level); level >= 0 {
 		r.Level = alertLevels[level]
 	}

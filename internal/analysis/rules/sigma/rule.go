@@ -64,6 +64,7 @@ func (l *loader) newRule(d *document) (*Rule, error) {
 	case same != nil:
 		return nil, mistake(member(d.Node, "id"), "the rule in %s:%d has the same id and replaces it; give one of them a new id to keep both", same[0].File, same[0].Line).because(Replaced)
 	}
+	l.checkAdvice(d)
 	return r, nil
 }
 

@@ -143,3 +143,24 @@ func (r *lineReader) alert(line []byte, at Position) *Alert {
 	})
 	return a
 }
+
+// Citation returns what the alert says about its rule. The row must have its JSON.
+func (r *Row) Citation() event.Citation {
+	c := event.Citation{RuleID: r.Rule}
+	new(alertquery.Walker).Walk([]byte(r.JSON), func(path, value []byte) bool {
+		switch string(path) {
+		case descriptionField:
+			c.Description += string(value) // the indexer has a long value in pieces
+		case "location":
+			c.Location = string(value)
+		case "rule.sigma.id":
+			c.Sigma.UUID = string(value)
+		case "rule.sigma.description":
+			c.Sigma.Description += string(value)
+		case "rule.sigma.falsepositives":
+			c.Sigma.FalsePositives = append(c.Sigma.FalsePositives, string(value))
+		}
+		return true
+	})
+	return c
+}

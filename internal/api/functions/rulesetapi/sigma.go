@@ -183,12 +183,13 @@ func sigmaRule(f file, from *sigma.Rule, leftOut string) rule {
 	}
 	details, _ := jsontext.Marshal(struct { // texts can't fail
 		Sigma     *event.SigmaRule `json:"sigma"`
+		Advice    event.Advice     `json:"advice,omitzero"`
 		Line      int              `json:"line"`
 		Name      string           `json:"name,omitempty"`
 		Logsource logsource        `json:"logsource,omitzero"`
 		Counts    []string         `json:"counts,omitempty"`
 		LeftOut   string           `json:"left_out,omitempty"`
-	}{from.Sigma, from.Line, from.Name, logsource(from.Logsource), from.Counted, leftOut})
+	}{from.Sigma, from.OwnAdvice, from.Line, from.Name, logsource(from.Logsource), from.Counted, leftOut})
 	r.json = r.encode(details, from.Description)
 	return r
 }

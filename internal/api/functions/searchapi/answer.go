@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/event"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/platform/lazyregexp"
@@ -59,6 +60,7 @@ type Item struct {
 	AgentID     string          `json:"agent_id"`
 	AgentName   string          `json:"agent_name"`
 	Alert       json.RawMessage `json:"alert"`
+	Advice      event.Advice    `json:"advice,omitzero"` // only for Get
 }
 
 // Totals holds the numbers of matches by level.

@@ -55,7 +55,7 @@ func (s *Service) get(ctx context.Context, who alertsearch.User, r *Request) (*A
 	switch isUnasked := len(s.unasked) > 0 && node != s.node; {
 	case err == nil:
 		a := newAnswer(nil, nil)
-		a.Item = new(itemOf(&found.Row))
+		s.setItem(a, &found.Row)
 		return a, nil
 	case ctx.Err() != nil:
 		return nil, ctx.Err()
@@ -97,7 +97,7 @@ func (s *Service) getByID(ctx context.Context, who alertsearch.User, r *Request,
 	case len(found.Rows) == 0:
 		return nil, unavailable("None of the searched alerts has this id.", a.Gaps...)
 	case len(found.Rows) == 1 && found.Older == "":
-		a.Item = new(itemOf(&found.Rows[0]))
+		s.setItem(a, &found.Rows[0])
 		return a, nil
 	}
 	var references []string
@@ -108,6 +108,20 @@ func (s *Service) getByID(ctx context.Context, who alertsearch.User, r *Request,
 		references = append(references, "or one of the others that the query id:"+r.Reference+" lists")
 	}
 	return nil, invalid(fmt.Errorf("several alerts have this id; choose one by its reference: %s", strings.Join(references, ", ")))
+}
+
+// setItem makes an alert the result of a Get. Whoever may read the alert gets its advice, as they
+// get its description, even without the permission to read rules.
+func (s *Service) setItem(a *Answer, row *alertsearch.Row) {
+	a.Item = new(itemOf(row))
+	if s.advise == nil || row.Rule == 0 {
+		return
+	}
+	advice, note := s.advise(row.Citation())
+	a.Item.Advice = advice
+	if note != "" {
+		a.Notes = append(a.Notes, note)
+	}
 }
 
 // isSameEvent reports whether an archived event is the one that raised an alert.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/lifecycle"
 )
@@ -20,6 +21,7 @@ const (
 // Service answers requests. It is safe for concurrent use.
 type Service struct {
 	cluster *alertsearch.Cluster
+	advise  event.Adviser // nil if alerts get no advice
 
 	// A Service that reads only the files of one node has its name, and a gap for any others.
 	node    string
@@ -28,6 +30,12 @@ type Service struct {
 
 // New returns a Service that searches a cluster.
 func New(cluster *alertsearch.Cluster) *Service { return &Service{cluster: cluster} }
+
+// WithAdvice makes s add the rule's advice to a single alert, and returns s. Call it before Run.
+func (s *Service) WithAdvice(advise event.Adviser) *Service {
+	s.advise = advise
+	return s
+}
 
 // Run answers a request. The error is a *Refusal, unless ctx has ended or the node has failed.
 func (s *Service) Run(ctx context.Context, who alertsearch.User, r Request) (*Answer, error) {
