@@ -23,6 +23,9 @@
     <if_matched_sid>192</if_matched_sid>
     <same_srcip/>
     <description>Password guessing at Testudo by $(srcip).</description>
+    <info>Means: One address has failed to log in to Testudo many times, as in password guessing.</info>
+    <info>Check: See whether the address is a script of yours with an outdated password, and whether it has logged in since.</info>
+    <info>Do: Change a guessed password with 'testudo users password', and open Testudo's API only to your own network.</info>
     <group>authentication_failures,pci_dss_10.2.4,</group>
   </rule>
 
@@ -55,6 +58,9 @@
     <field name="testudo_record.kind">^administrator$</field>
     <field name="testudo_record.outcome">^success$|^partial$|^unknown$</field>
     <description>$(testudo_record.summary)</description>
+    <info>Means: A change lets somebody manage Testudo's users, and so gain full control of it and of your agents.</info>
+    <info>Check: Ask the named user whether they made the change; 'testudo users list' shows who has which roles.</info>
+    <info>Do: If not, undo the change, and give that user a new password with 'testudo users password'.</info>
     <group>pci_dss_10.2.5,</group>
   </rule>
 

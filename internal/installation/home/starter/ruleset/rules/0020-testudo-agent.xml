@@ -293,6 +293,9 @@
     <if_sid>201</if_sid>
     <field name="level">^flooded$</field>
     <description>The agent keeps dropping events; it collects more than it may send.</description>
+    <info>Means: The agent collects more events than it may send and drops the rest, so an attack on this host can go unseen.</info>
+    <info>Check: Find the log that floods the agent; 'testudo sources' shows where logs come from.</info>
+    <info>Do: Stop the flood at its source, or raise events_per_second in the agent's client_buffer.</info>
     <group>agent_flooding,nist_800_53_AU.5,</group>
   </rule>
 

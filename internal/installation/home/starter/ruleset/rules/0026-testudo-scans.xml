@@ -135,6 +135,9 @@
     <if_sid>510</if_sid>
     <match>^Rootkit '</match>
     <description>Rootcheck: $(title)</description>
+    <info>Means: The agent found a file or another trace of a known rootkit, a program that hides an intruder.</info>
+    <info>Check: See whether the named file belongs to a package or program that you installed, as harmless files can have such names.</info>
+    <info>Do: If not, disconnect the host, reinstall it, and replace the passwords and keys that were on it.</info>
     <mitre><id>T1014</id></mitre>
     <group>rootcheck,pci_dss_5.1,nist_800_53_SI.3,</group>
   </rule>
@@ -143,6 +146,9 @@
     <if_sid>510</if_sid>
     <match>^Trojaned version of file </match>
     <description>Rootcheck has found signs of tampering in $(file).</description>
+    <info>Means: A system program contains text that is typical of a version with a back door.</info>
+    <info>Check: Verify its package with 'dpkg --verify' or 'rpm -Va', as some original programs contain such text too.</info>
+    <info>Do: If the file differs from its package, disconnect and reinstall the host; otherwise silence the alert for this file.</info>
     <mitre><id>T1554</id></mitre>
     <group>rootcheck,pci_dss_5.1,nist_800_53_SI.3,</group>
   </rule>

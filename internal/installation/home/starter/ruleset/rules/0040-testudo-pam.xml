@@ -64,6 +64,9 @@
     <if_matched_sid>5503</if_matched_sid>
     <same_srcip />
     <description>PAM: $(srcip) keeps failing to authenticate.</description>
+    <info>Means: One address has failed to log in to a service on this host many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and open the service only to those who need it.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -57,6 +57,9 @@
     <regex type="pcre2" negate="yes">$NO_GUESS</regex>
     <same_srcip />
     <description>SSH: brute-force attack from $(srcip) with unknown user names.</description>
+    <info>Means: One address tries user names over SSH that don't exist here, as programs do that guess logins.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and let SSH accept only keys.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,sshd_guessing,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -102,6 +105,9 @@
     <if_matched_sid>5716</if_matched_sid>
     <same_srcip />
     <description>SSH: $(srcip) keeps failing to authenticate.</description>
+    <info>Means: One address keeps failing to log in over SSH, because it guesses or has an outdated password or key.</info>
+    <info>Check: See whether the address is one of yours, and whether it has logged in since.</info>
+    <info>Do: If it is yours, correct its password or key; otherwise block it, and change the password of any account that it got into.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,sshd_guessing,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -110,6 +116,9 @@
     <if_matched_sid>5760</if_matched_sid>
     <same_srcip />
     <description>SSH: brute-force attack from $(srcip).</description>
+    <info>Means: One address has sent many wrong passwords over SSH in a short time, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and let SSH accept only keys.</info>
     <mitre><id>T1110.001</id></mitre>
     <group>authentication_failures,sshd_guessing,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -140,6 +149,9 @@
     <same_location/>
     <same_field>testudo.host</same_field>
     <description>SSH: many logins of users who aren't allowed.</description>
+    <info>Means: SSH has refused many logins to accounts that its settings don't allow.</info>
+    <info>Check: Read the earlier logs to see whether the attempts come from strangers or from a job of your own.</info>
+    <info>Do: Correct your own job, or else let the firewall admit SSH only from your networks.</info>
     <mitre><id>T1110</id></mitre>
     <group>invalid_login,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -206,6 +218,9 @@
     <if_matched_group>sshd_gave_up|sshd_guessing</if_matched_group>
     <same_srcip />
     <description>SSH: $(srcip) keeps connecting without valid credentials.</description>
+    <info>Means: One address keeps opening SSH connections and leaves without logging in, as when it tries keys or accounts.</info>
+    <info>Check: See whether the address is your own monitoring or a job with an outdated key, and whether it has logged in since.</info>
+    <info>Do: If you don't know the address, block it, and let the firewall admit SSH only from your networks.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -270,6 +285,9 @@
     <same_location/>
     <same_field>testudo.host</same_field>
     <description>SSH: many connections wait out LoginGraceTime.</description>
+    <info>Means: Many SSH connections stayed open without a login, which can lock others out or be an attack on a flaw in OpenSSH.</info>
+    <info>Check: See which addresses connect, and whether 'testudo vulnerabilities show CVE-2024-6387' names this host.</info>
+    <info>Do: Upgrade OpenSSH, and block the addresses that you don't know.</info>
     <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 

@@ -83,6 +83,9 @@
     <if_sid>2903, 2934</if_sid>
     <field name="package" type="pcre2">^(?:auditd?|apparmor|fail2ban|firewalld|ufw|rsyslog|aide)(?:$|-\d)</field>
     <description>The security package $(package) was removed.</description>
+    <info>Means: A package that protects this host or keeps its logs was removed, as intruders do to stay unseen.</info>
+    <info>Check: Find out who ran the package manager, and whether an upgrade or a planned change replaced the package.</info>
+    <info>Do: If nobody meant to remove it, install it again, and review this host's logins and sudo commands of that day.</info>
     <mitre><id>T1562.001</id></mitre>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>

@@ -157,6 +157,9 @@
     <if_matched_sid>31101</if_matched_sid>
     <same_srcip />
     <description>Web: many failed requests from $(srcip), probably a scan.</description>
+    <info>Means: One address has sent many requests that the web server refused or couldn't find, as when it searches for weak spots.</info>
+    <info>Check: Read the earlier logs to tell a search for admin pages or files from broken links on your own site.</info>
+    <info>Do: Mend the links, or else block the address and look in the access log for its requests that succeeded.</info>
     <mitre>
       <id>T1595.003</id>
     </mitre>
@@ -192,6 +195,9 @@
     <if_matched_sid>31121</if_matched_sid>
     <same_srcip />
     <description>Web: $(srcip) tries many unknown methods.</description>
+    <info>Means: One address keeps using request methods that the web server doesn't know, as scanners do.</info>
+    <info>Check: See whether the address is one of your own programs, such as a WebDAV client.</info>
+    <info>Do: If not, block the address, and look in the access log for its requests that succeeded.</info>
     <mitre>
       <id>T1595.002</id>
     </mitre>
@@ -202,6 +208,9 @@
     <if_matched_sid>31122</if_matched_sid>
     <same_srcip />
     <description>Web: requests of $(srcip) cause many internal errors.</description>
+    <info>Means: The requests of one address keep making the web application fail, through a bug or an attack on one.</info>
+    <info>Check: Read the application's error log for that time, and see whether the URLs look like ordinary use.</info>
+    <info>Do: Have the bug mended, and block the address if its requests are odd.</info>
     <group>system_error,</group>
   </rule>
 

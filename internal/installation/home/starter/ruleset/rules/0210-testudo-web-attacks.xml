@@ -41,6 +41,9 @@
     <id>^2</id>
     <url>cgi|.sh$</url>
     <description>Web: a CGI program answered a Shellshock attack from $(srcip).</description>
+    <info>Means: A CGI program answered a request that runs commands through an old flaw in Bash, so the attack may have worked.</info>
+    <info>Check: See whether this host's Bash lacks the fixes of September 2014, and whether the command in the log has left traces.</info>
+    <info>Do: If so, disconnect the host and reinstall it; otherwise block the address.</info>
     <mitre>
       <id>T1190</id>
     </mitre>
@@ -51,6 +54,9 @@
     <if_sid>31100, 31108</if_sid>
     <regex type="pcre2">(?i)(?:\$|%24)(?:\{|%7b)(?:jndi|lower|upper|::-|%3a%3a-)</regex>
     <description>Web: Log4Shell attack from $(srcip).</description>
+    <info>Means: A request tried to run code through a flaw in the Java library Log4j; the alert doesn't say that it worked.</info>
+    <info>Check: Find out whether a Java program behind this web server uses Log4j 2 older than 2.17.1.</info>
+    <info>Do: If so, upgrade it at once, and treat its host as broken into if that has contacted the address in the request.</info>
     <mitre>
       <id>T1190</id>
     </mitre>
@@ -111,6 +117,9 @@
     <if_matched_sid>31103</if_matched_sid>
     <same_srcip />
     <description>Web: repeated SQL injection from $(srcip).</description>
+    <info>Means: One address keeps putting database commands into URLs, to read or change your data.</info>
+    <info>Check: Look in the access log for requests of this address that got status 200 or 500, or unusually large answers.</info>
+    <info>Do: If the address isn't your own scanner, block it, and have the pages that answered so tested and updated.</info>
     <mitre>
       <id>T1190</id>
     </mitre>
@@ -121,6 +130,9 @@
     <if_matched_sid>31104</if_matched_sid>
     <same_srcip />
     <description>Web: repeated path traversal or injection from $(srcip).</description>
+    <info>Means: One address keeps trying to read the server's files or run commands through URLs.</info>
+    <info>Check: Look in the access log for requests of this address that got status 200, and see what those URLs return.</info>
+    <info>Do: If the address isn't your own scanner, block it, and replace any password or key that it could read.</info>
     <mitre>
       <id>T1190</id>
     </mitre>
@@ -131,6 +143,9 @@
     <if_matched_sid>31105</if_matched_sid>
     <same_srcip />
     <description>Web: repeated cross-site scripting from $(srcip).</description>
+    <info>Means: One address keeps putting scripts into URLs, to find a page that would run them in your visitors' browsers.</info>
+    <info>Check: Look in the access log for the pages that answered this address with status 200.</info>
+    <info>Do: If the address isn't your own scanner, block it, and update the application behind those pages.</info>
     <mitre>
       <id>T1189</id>
     </mitre>
@@ -141,6 +156,9 @@
     <if_matched_sid>31106</if_matched_sid>
     <same_srcip />
     <description>Web: the server answered many attacks from $(srcip) with status 200.</description>
+    <info>Means: The web server answered many attacks as if they were valid requests, so one may have worked.</info>
+    <info>Check: Compare the sizes of these answers with that of your start page, as some sites answer every URL alike.</info>
+    <info>Do: If they differ, take the application offline until it is mended, and replace the passwords that it can read.</info>
     <mitre>
       <id>T1190</id>
     </mitre>
@@ -223,6 +241,9 @@
     <if_matched_sid>31516</if_matched_sid>
     <same_srcip />
     <description>Web: $(srcip) searches for secrets and backups.</description>
+    <info>Means: One address searches the web server for files with passwords, source code or backups.</info>
+    <info>Check: Look in the access log for requests of this address that got status 200.</info>
+    <info>Do: Remove any such file from the web server, and replace the passwords and keys in it.</info>
     <mitre>
       <id>T1595.003</id>
     </mitre>
@@ -233,6 +254,9 @@
     <if_sid>31100</if_sid>
     <id>^414$</id>
     <description>Web: a URL from $(srcip) is too long for the server.</description>
+    <info>Means: The web server refused an overlong URL, which comes from a faulty link or an attempt to crash the server.</info>
+    <info>Check: See whether the URL is one of your application's, or filler text and code.</info>
+    <info>Do: Have the faulty link mended, or else block the address and keep the web server up to date.</info>
     <group>invalid_access,</group>
   </rule>
 
@@ -256,6 +280,9 @@
     <if_matched_sid>31508</if_matched_sid>
     <same_srcip />
     <description>Web: many requests of a security scanner at $(srcip).</description>
+    <info>Means: A program that searches websites for flaws is sending many requests.</info>
+    <info>Check: Ask whether somebody has ordered a security test from this address.</info>
+    <info>Do: If not, block the address, and look in the access log for its requests that succeeded.</info>
     <mitre>
       <id>T1595.002</id>
     </mitre>

@@ -64,6 +64,9 @@
     <if_matched_sid>31315</if_matched_sid>
     <same_srcip />
     <description>nginx: $(srcip) guesses passwords.</description>
+    <info>Means: One address has sent many wrong passwords for a protected part of the website.</info>
+    <info>Check: Look in the access log for requests of this address that have a user name and got status 200.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and give every account a long password.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -117,6 +120,9 @@
     <if_sid>31301</if_sid>
     <regex type="pcre2">$HEAD \w+\(\) ".*" failed \(\d+: File ?name too long</regex>
     <description>nginx: a requested file name is too long.</description>
+    <info>Means: A request named a file that is too long for the system, through a faulty link or as a probe for flaws.</info>
+    <info>Check: See whether the name comes from a link on your own site, or is filler text and code.</info>
+    <info>Do: Have the faulty link mended, or else block the address if it keeps trying.</info>
     <group>invalid_request,</group>
   </rule>
 
@@ -156,6 +162,9 @@
     <if_sid>31303</if_sid>
     <regex type="pcre2">^[^#]+#\d+: worker process \d+ exited on signal</regex>
     <description>nginx: a worker process crashed or was killed.</description>
+    <info>Means: An nginx process ended abruptly, through a bug, a lack of memory or an attack.</info>
+    <info>Check: Look for a lack of memory in the kernel's log, and for odd requests just before in the access log.</info>
+    <info>Do: Upgrade nginx and its modules, and block the address if one client's requests cause the crashes.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -184,6 +193,9 @@
     <if_matched_sid>31333</if_matched_sid>
     <same_srcip />
     <description>nginx: ModSecurity blocked many requests of $(srcip).</description>
+    <info>Means: The web application firewall has blocked many requests from one address as attacks.</info>
+    <info>Check: See whether the address is one of your users, whose ordinary work is blocked by mistake.</info>
+    <info>Do: If so, add an exception to ModSecurity; otherwise block the address.</info>
     <group>modsecurity,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 

@@ -50,6 +50,9 @@
     <if_sid>30303</if_sid>
     <regex type="pcre2">$HEAD (?:AH0005[12]: |child pid \d+ exit signal )</regex>
     <description>Apache: a child process crashed.</description>
+    <info>Means: An Apache process crashed, through a bug in a module such as PHP or through an attack.</info>
+    <info>Check: See whether it happens again, and whether odd requests come just before in the access log.</info>
+    <info>Do: Upgrade Apache and its modules, and block the address if one client's requests cause the crashes.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -90,6 +93,9 @@
     <if_matched_sid>30308</if_matched_sid>
     <same_srcip />
     <description>Apache: $(srcip) guesses passwords.</description>
+    <info>Means: One address has sent many wrong passwords for a protected part of the website.</info>
+    <info>Check: Look in the access log for requests of this address that have a user name and got status 200.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and give every account a long password.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -110,6 +116,9 @@
     <if_matched_sid>30309</if_matched_sid>
     <same_srcip />
     <description>Apache: $(srcip) guesses user names.</description>
+    <info>Means: One address tries many user names that don't exist on a protected part of the website.</info>
+    <info>Check: Look in the access log for requests of this address that have a user name and got status 200.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and remove accounts that nobody needs.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -174,6 +183,9 @@
     <if_matched_sid>30315</if_matched_sid>
     <same_srcip />
     <description>Apache: many malformed URLs from $(srcip).</description>
+    <info>Means: One address keeps sending invalid URLs, as when it tries to reach files outside the website.</info>
+    <info>Check: Look in the access log for requests of this address that got status 200.</info>
+    <info>Do: If the address isn't your own scanner, block it, and keep Apache up to date.</info>
     <group>invalid_request,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
@@ -181,6 +193,9 @@
     <if_sid>30301</if_sid>
     <regex type="pcre2">$HEAD (?:\(\d+\)File ?name too long|AH00565)</regex>
     <description>Apache: a file name that $(srcip) requested is too long.</description>
+    <info>Means: A request named a file that is too long for the system, through a faulty link or as a probe for flaws.</info>
+    <info>Check: See whether the name comes from a link on your own site, or is filler text and code.</info>
+    <info>Do: Have the faulty link mended, or else block the address if it keeps trying.</info>
     <group>invalid_request,</group>
   </rule>
 
@@ -230,6 +245,9 @@
     <if_matched_sid>30411</if_matched_sid>
     <same_srcip />
     <description>Apache: ModSecurity blocked many requests of $(srcip).</description>
+    <info>Means: The web application firewall has blocked many requests from one address as attacks.</info>
+    <info>Check: See whether the address is one of your users, whose ordinary work is blocked by mistake.</info>
+    <info>Do: If so, add an exception to ModSecurity; otherwise block the address.</info>
     <group>modsecurity,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 

@@ -62,6 +62,9 @@
     <id>^452$</id>
     <regex type="pcre2">^[^\<]+ Insufficient system storage</regex>
     <description>Postfix: no disk space for the queue.</description>
+    <info>Means: The mail server refuses mail because its disk is nearly full.</info>
+    <info>Check: See what fills the disk, and whether 'postqueue -p' lists a flood of spam.</info>
+    <info>Do: Free some space, and if the queue holds spam, change the password of the account that sent it.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -83,6 +86,9 @@
     <if_matched_sid>3303</if_matched_sid>
     <same_srcip />
     <description>Postfix: $(srcip) keeps sending from domains that don't exist.</description>
+    <info>Means: One machine keeps sending mail from domains that can't be found, as spammers do, and Postfix refuses it.</info>
+    <info>Check: See whether the machine is yours or a partner's, and whether name lookups work on the mail server.</info>
+    <info>Do: If it is yours, correct its sender address; a stranger's needs no action, or can be blocked.</info>
     <group>multiple_spam,</group>
   </rule>
 
@@ -90,6 +96,9 @@
     <if_matched_sid>3305</if_matched_sid>
     <same_srcip />
     <description>Postfix: $(srcip) keeps using names without a domain.</description>
+    <info>Means: One machine keeps using incomplete host names or mail addresses, as spammers do, and Postfix refuses its mail.</info>
+    <info>Check: See whether the machine is yours, such as a printer or a server that sends reports.</info>
+    <info>Do: If it is yours, give it a full name with a domain; a stranger's needs no action, or can be blocked.</info>
     <group>multiple_spam,</group>
   </rule>
 
@@ -97,6 +106,9 @@
     <if_matched_sid>3306</if_matched_sid>
     <same_srcip />
     <description>Postfix: $(srcip) is on a block list and keeps trying.</description>
+    <info>Means: A machine on a list of spammers keeps trying to deliver mail, and Postfix refuses it.</info>
+    <info>Check: See whether the address belongs to you or to somebody whose mail you expect.</info>
+    <info>Do: If so, have that machine checked for malware and taken off the list; otherwise nothing is needed.</info>
     <group>multiple_spam,</group>
   </rule>
 
@@ -109,6 +121,9 @@
     <if_sid>3320</if_sid>
     <match>^fatal: |^panic: </match>
     <description>Postfix: a process ended with a fatal error.</description>
+    <info>Means: A part of the mail server stopped with an error, so mail may not be delivered.</info>
+    <info>Check: Read the error in the log, and run 'postfix check' on the host.</info>
+    <info>Do: Correct the setting or file that the error names, restart Postfix, and send a test mail.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -141,6 +156,9 @@
     <if_matched_sid>3332</if_matched_sid>
     <same_srcip />
     <description>Postfix: $(srcip) guesses passwords.</description>
+    <info>Means: One address keeps sending wrong passwords to the mail server, as spammers do to send mail in your name.</info>
+    <info>Check: Look in the mail log for lines of this address with sasl_username and a queued message.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and look for spam in the mail queue.</info>
     <mitre>
       <id>T1110</id>
     </mitre>

@@ -60,6 +60,9 @@
     <if_sid>9705</if_sid>
     <regex type="pcre2">^[^\<]*\(auth failed, (?:[89]|\d\d+) attempts</regex>
     <description>Dovecot: $(srcip) tried many passwords in one connection.</description>
+    <info>Means: One connection tried many passwords for mailboxes, as in password guessing.</info>
+    <info>Check: See whether the address is a user's device with an outdated password, and whether it has logged in since.</info>
+    <info>Do: Correct the device, or else block the address and change the password of any mailbox that it got into.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -70,6 +73,9 @@
     <if_matched_sid>9702</if_matched_sid>
     <same_srcip />
     <description>Dovecot: many wrong passwords from $(srcip).</description>
+    <info>Means: One address keeps sending wrong passwords for mailboxes.</info>
+    <info>Check: See whether the address is a user's device with an outdated password, and whether it has logged in since.</info>
+    <info>Do: Correct the device, or else block the address and change the password of any mailbox that it got into.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -83,6 +89,9 @@
     <if_matched_group>dovecot_refused|dovecot_guessing</if_matched_group>
     <same_srcip />
     <description>Dovecot: many failed logins from $(srcip).</description>
+    <info>Means: One address keeps failing to log in to mailboxes.</info>
+    <info>Check: See whether the address is a user's device with an outdated password, and whether it has logged in since.</info>
+    <info>Do: Correct the device, or else block the address and change the password of any mailbox that it got into.</info>
     <mitre>
       <id>T1110</id>
     </mitre>

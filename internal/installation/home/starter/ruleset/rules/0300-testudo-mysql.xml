@@ -75,6 +75,9 @@
     <if_matched_sid>50106</if_matched_sid>
     <same_srcip />
     <description>MySQL: $(srcip) guesses passwords.</description>
+    <info>Means: One address has failed to log in to the database many times, as in password guessing.</info>
+    <info>Check: See whether the address is one of your applications with an outdated password.</info>
+    <info>Do: Correct the application, or else block the address and let the firewall admit only your applications to MySQL.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -106,6 +109,9 @@
     <if_sid>50181</if_sid>
     <match>] Aborting| got signal |Fatal error|[FATAL]|Assertion failure</match>
     <description>MySQL: the server crashed or gave up.</description>
+    <info>Means: The database server crashed or couldn't start, so its applications may be down.</info>
+    <info>Check: Read the lines before this one in MySQL's error log, and see whether the disk or the memory is full.</info>
+    <info>Do: Remove the cause, start the server, and make sure that you have a recent backup.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -114,6 +120,9 @@
     <same_location/>
     <same_field>testudo.host</same_field>
     <description>MySQL: many errors.</description>
+    <info>Means: The database server has logged many errors in a short time.</info>
+    <info>Check: Read the earlier logs for the cause, such as a full disk, a damaged table or broken replication.</info>
+    <info>Do: Remove the cause, and make sure that you have a recent backup before you repair a table.</info>
     <group>service_availability,</group>
   </rule>
 

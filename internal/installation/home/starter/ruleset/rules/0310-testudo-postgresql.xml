@@ -111,6 +111,9 @@
     <if_sid>50510</if_sid>
     <regex type="pcre2">(?i)\bcopy\b.*\b(?:from|to)\s+program\s*['\x24]</regex>
     <description>PostgreSQL: a statement runs a program on the server.</description>
+    <info>Means: A database statement ran a program on the server, which intruders use to take over the host.</info>
+    <info>Check: Ask whether an administrator, or an import or export job, sent this statement.</info>
+    <info>Do: If not, disconnect the host, change the database's passwords, and find the application that let the statement in.</info>
     <mitre>
       <id>T1059</id>
     </mitre>
@@ -158,6 +161,9 @@
     <same_user />
     <same_field>testudo.host</same_field>
     <description>PostgreSQL: many denied logins as $(dstuser).</description>
+    <info>Means: Many logins to one database account have failed, through guessing or an outdated password.</info>
+    <info>Check: See whether the account's password was changed lately; %h in log_line_prefix makes PostgreSQL log the client.</info>
+    <info>Do: Correct the application, or else admit only your own hosts in pg_hba.conf and change the password.</info>
     <mitre>
       <id>T1110</id>
     </mitre>
@@ -179,6 +185,9 @@
     <regex type="pcre2">[\w ]+ \(PID \d+\) was terminated by signal</regex>
     <match type="pcre2" negate="yes">$TWICE</match>
     <description>PostgreSQL: a server process crashed.</description>
+    <info>Means: A PostgreSQL process crashed, which ends all sessions while the server recovers.</info>
+    <info>Check: Read the lines around this one in PostgreSQL's log, and see whether the disk or the memory is full.</info>
+    <info>Do: Remove the cause, see that the server accepts connections again, and make sure that you have a recent backup.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -187,6 +196,9 @@
     <same_location/>
     <same_field>testudo.host</same_field>
     <description>PostgreSQL: errors ended many sessions.</description>
+    <info>Means: PostgreSQL has ended or refused many sessions, so applications may be failing.</info>
+    <info>Check: Read the earlier logs for the cause, such as a restart, too many connections or a missing database.</info>
+    <info>Do: Correct the application or the limit, and block clients that you don't know.</info>
     <group>service_availability,</group>
   </rule>
 

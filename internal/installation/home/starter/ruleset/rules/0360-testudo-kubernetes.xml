@@ -50,6 +50,9 @@
     <if_matched_sid>98653</if_matched_sid>
     <same_field>user.username</same_field>
     <description>Kubernetes: many forbidden requests of $(user.username).</description>
+    <info>Means: One account keeps asking Kubernetes for things that it may not do, as somebody does who explores a stolen token.</info>
+    <info>Check: See whether the account belongs to a program that was just installed or changed, and lacks a permission.</info>
+    <info>Do: If not, replace the account's token, and examine the pod or machine that the requests come from.</info>
     <mitre>
       <id>T1613</id>
     </mitre>
@@ -82,6 +85,9 @@
     <field name="objectRef.resource">\w</field>
     <field name="requestURI" type="pcre2" negate="yes">^/api/v1/namespaces/kube-public/configmaps/cluster-info(?:\?|$)</field>
     <description>Kubernetes: an anonymous client has access to $(objectRef.resource).</description>
+    <info>Means: Kubernetes has allowed a request from somebody who didn't log in.</info>
+    <info>Check: Look for role bindings that name system:anonymous or system:unauthenticated, and see what they allow.</info>
+    <info>Do: Remove those that you didn't intend, and replace the secrets that they exposed.</info>
     <mitre>
       <id>T1133</id>
     </mitre>
@@ -118,6 +124,9 @@
     <if_sid>98660</if_sid>
     <regex type="pcre2">"privileged": ?true</regex>
     <description>Kubernetes: $(user.username) deployed a privileged container in $(objectRef.namespace).</description>
+    <info>Means: Somebody deployed a privileged container, which can take over the machine that it runs on.</info>
+    <info>Check: Ask whether it is a planned system component, such as a network or storage driver, and whether you know its image.</info>
+    <info>Do: If not, delete it, replace the account's credentials, and rebuild the machines that it ran on.</info>
     <mitre>
       <id>T1610</id>
       <id>T1611</id>
@@ -137,6 +146,9 @@
     <if_sid>98660</if_sid>
     <regex type="pcre2">"hostPath": ?\{[^}]*"path": ?"/(?:etc|root|proc|etc/kubernetes[^"]*|var/lib/kubelet|[^"]*\.sock)?/?"</regex>
     <description>Kubernetes: $(user.username) deployed a pod that mounts a sensitive path of its node.</description>
+    <info>Means: Somebody deployed a pod that can reach sensitive files of the machine that it runs on, and so may take it over.</info>
+    <info>Check: Ask whether it is a planned system component, such as a monitoring agent, and whether you know its image.</info>
+    <info>Do: If not, delete it, replace the account's credentials, and rebuild the machines that it ran on.</info>
     <mitre>
       <id>T1611</id>
     </mitre>
@@ -156,6 +168,9 @@
     <if_sid>98664</if_sid>
     <field name="requestObject.roleRef.name">^cluster-admin$</field>
     <description>Kubernetes: $(user.username) granted the role cluster-admin.</description>
+    <info>Means: An account or group was given full control of the Kubernetes cluster.</info>
+    <info>Check: Ask the named user whether they meant to, and see whom the binding names.</info>
+    <info>Do: If it wasn't planned, delete the binding, replace the credentials of both accounts, and review what they did.</info>
     <mitre>
       <id>T1098</id>
     </mitre>

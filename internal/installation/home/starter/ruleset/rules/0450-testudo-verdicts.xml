@@ -62,6 +62,9 @@
     <if_sid>87100</if_sid>
     <field name="virustotal.malicious">^1$</field>
     <description>VirusTotal: $(virustotal.positives) of $(virustotal.total) engines call $(virustotal.source.file) malicious.</description>
+    <info>Means: Virus scanners at VirusTotal call a file on this host malicious.</info>
+    <info>Check: Open the file's report at VirusTotal; if only one or two scanners object, they may be wrong.</info>
+    <info>Do: If many agree, disconnect the host, remove the file, and find out how it came there and whether it ran.</info>
     <options>no_full_log</options>
     <mitre><id>T1203</id></mitre>
     <group>pci_dss_10.6.1,pci_dss_11.4,gdpr_IV_35.7.d,</group>
@@ -75,6 +78,9 @@
     <decoded_as>json</decoded_as>
     <field name="integration">^maltiverse$</field>
     <description>Maltiverse answered about $(threat.indicator.name); the confidence of a threat is $(threat.indicator.confidence).</description>
+    <info>Means: Maltiverse was asked about an address, name or file from an earlier alert, and its answer has no clear rating.</info>
+    <info>Check: Search the alerts for that address, name or file to see what it did on your hosts.</info>
+    <info>Do: Block or remove it only if those alerts show something hostile.</info>
     <options>no_full_log</options>
   </rule>
 
@@ -82,6 +88,9 @@
     <if_sid>99700</if_sid>
     <field name="threat.software.id" type="pcre2">^S\d+$</field>
     <description>Maltiverse links $(threat.indicator.name) to the attack software $(threat.software.name) ($(threat.software.id)).</description>
+    <info>Means: Maltiverse links an address, name or file from an earlier alert to a known attack program.</info>
+    <info>Check: Search the alerts for it, and see whether one of your hosts connected to it or ran it.</info>
+    <info>Do: If so, disconnect that host and scan it for malware; if it only tried to get in, block it.</info>
     <options>no_full_log</options>
   </rule>
 
@@ -89,6 +98,9 @@
     <if_sid>99700</if_sid>
     <field name="threat.indicator.confidence">^High$|^Medium$|^Low$</field>
     <description>Maltiverse lists $(threat.indicator.name) as a threat; the confidence is $(threat.indicator.confidence).</description>
+    <info>Means: Maltiverse lists an address, name or file from an earlier alert as a threat.</info>
+    <info>Check: Search the alerts for it, and see whether it logged in, or one of your hosts connected to it or ran it.</info>
+    <info>Do: If so, disconnect that host and scan it for malware; if it only tried to get in, block it.</info>
     <options>no_full_log</options>
   </rule>
 

@@ -43,6 +43,9 @@
     <same_srcip />
     <same_field>web.path</same_field>
     <description>HAProxy: $(srcip) guesses passwords.</description>
+    <info>Means: One address keeps asking for a protected page without a valid password.</info>
+    <info>Check: See whether the address is a program of yours with an outdated password, and whether its later requests got status 200.</info>
+    <info>Do: Correct your own program, or else block the address and change the password if it got in.</info>
     <mitre>
       <id>T1110.001</id>
     </mitre>

@@ -32,6 +32,9 @@
     <if_sid>98360</if_sid>
     <status type="pcre2">(?i)^fraud$</status>
     <description>Duo: $(dstuser) reported a login from $(srcip) as fraud.</description>
+    <info>Means: A user refused a Duo request as not their own, so somebody else probably knows their password.</info>
+    <info>Check: Ask the user whether they pressed the button by mistake, and look for other logins from this address.</info>
+    <info>Do: Unless it was a mistake, change the user's password and end their sessions.</info>
     <mitre><id>T1078</id></mitre>
     <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
   </rule>
@@ -69,6 +72,9 @@
     <if_sid>98360</if_sid>
     <action type="pcre2">^admin_create$</action>
     <description>Duo: $(dstuser) added an administrator.</description>
+    <info>Means: Duo has a new administrator, who may be able to turn off the second factor for your users.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, remove the new administrator, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

@@ -48,6 +48,9 @@
     <if_sid>98380</if_sid>
     <field name="event_type" type="pcre2">^admin_create$</field>
     <description>JumpCloud: $(dstuser) added an administrator.</description>
+    <info>Means: JumpCloud has a new administrator, who may be able to control your users and their devices.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, remove the new administrator, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

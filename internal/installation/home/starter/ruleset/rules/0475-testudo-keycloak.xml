@@ -56,6 +56,9 @@
     <if_sid>97505</if_sid>
     <field name="message" type="pcre2">"name\\?":\\?"(?:admin|realm-admin|manage-realm|manage-users)\\?"</field>
     <description>Keycloak: $(dstuser) granted an administrator's role: $(keycloak.resourcePath).</description>
+    <info>Means: Somebody was given a role that manages Keycloak's users or settings, and so the logins to your applications.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, take the role away, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098.003</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -93,6 +96,9 @@
     <field name="keycloak.resourcePath" type="pcre2">^events/config$</field>
     <field name="message" type="pcre2">"eventsListeners\\?":\[(?![^\]]*"jboss-logging\\?")</field>
     <description>Keycloak: $(dstuser) turned off the logging of events.</description>
+    <info>Means: Keycloak no longer writes logins and changes to its log, so Testudo can't see them.</info>
+    <info>Check: Ask the named user whether they meant to remove the event listener jboss-logging.</info>
+    <info>Do: Add the listener again, and if nobody meant to remove it, change that user's password and review Keycloak's administrators.</info>
     <mitre><id>T1562.008</id></mitre>
     <group>logging_disabled,pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>

@@ -40,6 +40,9 @@
     <field name="app" type="pcre2">^admin_audit$</field>
     <field name="message" type="pcre2">^User "[^"]+" added to group "admin"$</field>
     <description>Nextcloud: $(message).</description>
+    <info>Means: An account became an administrator of Nextcloud, and can now take over every user's account.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, take the account out of the group, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098.003</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

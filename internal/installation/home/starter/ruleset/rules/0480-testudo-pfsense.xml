@@ -22,6 +22,9 @@
     <if_matched_sid>87701</if_matched_sid>
     <same_srcip />
     <description>pfSense: $(srcip) scans many ports or hosts.</description>
+    <info>Means: The firewall has blocked many connections from one address, as when somebody searches for open ports.</info>
+    <info>Check: See whether the address is inside your network; scans from the internet are common.</info>
+    <info>Do: If it is inside and isn't your own scanner, find that machine and check it for malware or a wrong setting.</info>
     <mitre><id>T1595.001</id></mitre>
     <group>multiple_blocks,multiple_drops,distinct_targets,ignore_per_key,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -44,6 +47,9 @@
     <if_matched_sid>98831</if_matched_sid>
     <same_srcip />
     <description>pfSense: many failed logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the pfSense firewall many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and allow logins to the device only from your own network.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -31,6 +31,9 @@
     <if_matched_sid>98841</if_matched_sid>
     <same_srcip />
     <description>OpenVPN: many failed logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the VPN many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and require a second factor or a certificate for the VPN.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -48,6 +51,9 @@
     <if_matched_sid>98843</if_matched_sid>
     <same_user />
     <description>OpenVPN: many failed logins of $(dstuser).</description>
+    <info>Means: Many VPN logins of one user have failed, through guessing or an outdated saved password.</info>
+    <info>Check: Ask the user whether the attempts were theirs, and look for a login that succeeded since.</info>
+    <info>Do: If they weren't, change the user's password, and require a second factor or a certificate for the VPN.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -36,6 +36,9 @@
     <if_matched_sid>81606</if_matched_sid>
     <same_srcip />
     <description>FortiGate: many failed logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the FortiGate firewall many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and allow logins to the device only from your own network.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -60,6 +63,9 @@
     <if_matched_sid>81614</if_matched_sid>
     <same_srcip />
     <description>FortiGate: many failed VPN logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the VPN many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and require a second factor or a certificate for the VPN.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -86,6 +92,9 @@
     <action>detected</action>
     <field name="severity">^medium$|^high$|^critical$</field>
     <description>FortiGate: let the attack $(attack) from $(srcip) pass.</description>
+    <info>Means: The firewall recognised an attack or another threat in the traffic, but its settings let it pass.</info>
+    <info>Check: Look up the threat's name, and see whether the machine of yours in the log runs the affected software.</info>
+    <info>Do: Update that machine and review its alerts, and set the firewall's profile to block such threats.</info>
     <group>attack,ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
@@ -117,6 +126,9 @@
     <if_matched_sid>98850</if_matched_sid>
     <same_srcip />
     <description>FortiGate: $(srcip) scans many ports or hosts.</description>
+    <info>Means: The firewall has blocked many connections from one address, as when somebody searches for open ports.</info>
+    <info>Check: See whether the address is inside your network; scans from the internet are common.</info>
+    <info>Do: If it is inside and isn't your own scanner, find that machine and check it for malware or a wrong setting.</info>
     <mitre><id>T1595.001</id></mitre>
     <group>multiple_drops,distinct_targets,ignore_per_key,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -29,6 +29,9 @@
     <if_matched_sid>64508</if_matched_sid>
     <same_srcip />
     <description>Palo Alto: $(srcip) scans many ports or hosts.</description>
+    <info>Means: The firewall has blocked many connections from one address, as when somebody searches for open ports.</info>
+    <info>Check: See whether the address is inside your network; scans from the internet are common.</info>
+    <info>Do: If it is inside and isn't your own scanner, find that machine and check it for malware or a wrong setting.</info>
     <mitre><id>T1595.001</id></mitre>
     <group>multiple_drops,distinct_targets,ignore_per_key,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -47,6 +50,9 @@
     <field name="severity">^high$|^critical$</field>
     <action type="osmatch">^alert$|^allow$</action>
     <description>Palo Alto: let the threat $(signature) from $(srcip) pass.</description>
+    <info>Means: The firewall recognised an attack or another threat in the traffic, but its settings let it pass.</info>
+    <info>Check: Look up the threat's name, and see whether the machine of yours in the log runs the affected software.</info>
+    <info>Do: Update that machine and review its alerts, and set the firewall's profile to block such threats.</info>
     <group>attack,ids,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
@@ -63,6 +69,9 @@
     <if_matched_sid>98873</if_matched_sid>
     <same_srcip />
     <description>Palo Alto: many failed logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the Palo Alto firewall many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and require a second factor.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -90,6 +99,9 @@
     <if_matched_sid>98876</if_matched_sid>
     <same_srcip />
     <description>Palo Alto: many failed VPN logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the VPN many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and require a second factor or a certificate for the VPN.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

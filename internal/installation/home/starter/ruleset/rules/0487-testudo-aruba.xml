@@ -63,6 +63,9 @@
     <if_matched_sid>97871</if_matched_sid>
     <same_srcip />
     <description>Aruba: $(srcip) scans many ports or hosts.</description>
+    <info>Means: The firewall has blocked many connections from one address, as when somebody searches for open ports.</info>
+    <info>Check: See whether the address is inside your network; scans from the internet are common.</info>
+    <info>Do: If it is inside and isn't your own scanner, find that machine and check it for malware or a wrong setting.</info>
     <mitre><id>T1595.001</id></mitre>
     <group>multiple_drops,distinct_targets,ignore_per_key,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

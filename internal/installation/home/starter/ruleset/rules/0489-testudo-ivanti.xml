@@ -67,6 +67,9 @@
     <field name="message" type="pcre2">(?i)^(?:Integrity .*(?:detected [1-9]\d* (?:new|mismatched) file|(?:Newly Detected|Mismatched) Files [1-9])|[\w ]*files? (?:was|were) found with the Internal Integrity)</field>
     <field name="client" type="pcre2" negate="yes">^(?!127\.0\.0\.1$)</field>
     <description>Ivanti: the integrity checker found new or changed files.</description>
+    <info>Means: The VPN appliance has found files that don't belong to its software, which often means that it was broken into.</info>
+    <info>Check: Run Ivanti's external Integrity Checker Tool, and show the result to Ivanti's support.</info>
+    <info>Do: If it confirms the finding, disconnect the appliance, reinstall it, and replace its certificates and its users' passwords.</info>
     <group>pci_dss_11.5,nist_800_53_SI.7,</group>
   </rule>
 

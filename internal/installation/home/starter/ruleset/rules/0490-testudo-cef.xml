@@ -21,6 +21,9 @@
     <if_sid>98910</if_sid>
     <field name="cef.severity">^9$|^10$|^Very-High$</field>
     <description>$(cef.vendor) $(cef.product): $(cef.name)</description>
+    <info>Means: A security product has reported an event with its highest severity.</info>
+    <info>Check: Open the event in that product, and see which machine or user it concerns and whether it was blocked.</info>
+    <info>Do: Follow that product's advice, and disconnect the machine if an attack on it has succeeded.</info>
   </rule>
 
   <!-- SonicOS gives the priority Alert to much ordinary traffic. Its own rules have taken the threats. -->
@@ -44,6 +47,9 @@
     <if_matched_sid>98913</if_matched_sid>
     <same_srcip />
     <description>$(cef.vendor) $(cef.product): many failed logins from $(srcip).</description>
+    <info>Means: One address has failed to log in to the named product many times, as in password guessing.</info>
+    <info>Check: Search the alerts of this address, at all levels, for a login that succeeded.</info>
+    <info>Do: Change the password of any account that it got into, block the address, and require a second factor.</info>
     <mitre><id>T1110</id></mitre>
     <group>authentication_failures,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
@@ -67,6 +73,9 @@
     <if_matched_sid>98916</if_matched_sid>
     <same_srcip />
     <description>$(cef.vendor) $(cef.product): $(srcip) scans many ports or hosts.</description>
+    <info>Means: The firewall has blocked many connections from one address, as when somebody searches for open ports.</info>
+    <info>Check: See whether the address is inside your network; scans from the internet are common.</info>
+    <info>Do: If it is inside and isn't your own scanner, find that machine and check it for malware or a wrong setting.</info>
     <mitre><id>T1595.001</id></mitre>
     <group>multiple_drops,distinct_targets,ignore_per_key,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -45,6 +45,9 @@
     <if_sid>98334</if_sid>
     <field name="description" type="pcre2">^Add.* to (?:local )?group '?Administrators\b</field>
     <description>vCenter: $(dstuser) added an administrator: $(description)</description>
+    <info>Means: An account became an administrator of vCenter, which controls your virtual machines.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, take the account out of the group, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -96,6 +99,9 @@
     <id type="pcre2">^Permission(?:Added|Updated)Event$</id>
     <field name="message" type="pcre2">^Permission created .* role is '?Admin(?:istrator)?'?,|to role '?Admin(?:istrator)?\b(?! \w)</field>
     <description>vCenter: $(dstuser) granted the role Administrator.</description>
+    <info>Means: An account or group was given full control of vCenter, or of a part of it.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, remove the permission, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

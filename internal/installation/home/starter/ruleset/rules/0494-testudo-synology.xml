@@ -54,6 +54,9 @@
     <if_sid>98355</if_sid>
     <field name="message" type="pcre2">added (?:in)?to (?:the )?group \[administrators\]</field>
     <description>Synology: $(synology.name) became an administrator.</description>
+    <info>Means: An account became an administrator of the NAS, and can now read or delete its files and backups.</info>
+    <info>Check: Ask your administrators whether one of them made this change, and for whom.</info>
+    <info>Do: If not, take the account out of the group, change the password of the account that made the change, and review what both did.</info>
     <mitre><id>T1098</id></mitre>
     <group>admin_added,pci_dss_8.1.2,pci_dss_10.2.5,hipaa_164.312.b,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

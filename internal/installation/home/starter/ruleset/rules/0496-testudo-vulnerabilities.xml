@@ -37,6 +37,9 @@
     <field name="vulnerability.severity" type="pcre2">^High$</field>
     <options>no_full_log</options>
     <description>$(vulnerability.package.name) $(vulnerability.package.version) has $(vulnerability.cve) ($(vulnerability.severity)).</description>
+    <info>Means: This host has software with a known flaw of high severity; the alert doesn't mean that it was attacked.</info>
+    <info>Check: See with 'testudo vulnerabilities list' whether a fix exists, and whether other hosts need it too.</info>
+    <info>Do: Install the update with your next ones, or sooner if the software can be reached from the internet.</info>
   </rule>
 
   <rule id="23506" level="13">
@@ -45,6 +48,9 @@
     <field name="vulnerability.severity" type="pcre2">^Critical$</field>
     <options>no_full_log</options>
     <description>$(vulnerability.package.name) $(vulnerability.package.version) has $(vulnerability.cve) ($(vulnerability.severity)).</description>
+    <info>Means: This host has software with a known critical flaw; the alert doesn't mean that it was attacked.</info>
+    <info>Check: See with 'testudo vulnerabilities list' whether a fix exists, and whether other hosts need it too.</info>
+    <info>Do: Install the update within days, and restart the software or the host.</info>
   </rule>
 
   <rule id="97100" level="13">
@@ -52,6 +58,9 @@
     <field name="vulnerability.exploited" type="pcre2">^true$</field>
     <options>no_full_log</options>
     <description>$(vulnerability.package.name) $(vulnerability.package.version) has $(vulnerability.cve), which attackers are known to exploit.</description>
+    <info>Means: This host has software with a flaw that attackers are already using elsewhere.</info>
+    <info>Check: See whether strangers can reach the software, and whether this host has other unusual alerts.</info>
+    <info>Do: Install the update today, or turn the software off until there is one.</info>
     <group>known_exploited,</group>
   </rule>
 
@@ -68,6 +77,9 @@
     <field name="vulnerability.summary.findings" type="pcre2">.</field>
     <options>no_full_log</options>
     <description>A change on the host has added $(vulnerability.summary.findings) vulnerabilities, $(vulnerability.summary.exploited) of them known to be exploited.</description>
+    <info>Means: After a change of its software, this host has more known flaws than are reported one by one.</info>
+    <info>Check: Run 'testudo vulnerabilities' to see which updates mend them, the most urgent first.</info>
+    <info>Do: Install the host's pending updates, beginning with those for exploited flaws.</info>
     <group>vulnerability_summary,</group>
   </rule>
 
@@ -76,6 +88,9 @@
     <field name="vulnerability.summary.agents" type="pcre2">.</field>
     <options>no_full_log</options>
     <description>A new feed reveals $(vulnerability.summary.findings) urgent vulnerabilities, $(vulnerability.summary.exploited) of them known to be exploited. Affected agents: $(vulnerability.summary.agents).</description>
+    <info>Means: Newly published data shows urgent flaws in software that your hosts already run.</info>
+    <info>Check: Run 'testudo vulnerabilities' to see which updates mend them, and on how many hosts.</info>
+    <info>Do: Install those for exploited flaws today, beginning with the hosts that can be reached from the internet.</info>
     <group>vulnerability_summary,</group>
   </rule>
 </group>
