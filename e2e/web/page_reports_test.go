@@ -38,6 +38,8 @@ const (
 `
 	officeSigma = `title: Another rule
 id: 00000000-0000-4000-8000-000000000001
+description: The <b>cellar</b> is open
+falsepositives: [Unknown]
 logsource: {product: office}
 detection: {selection: {door: cellar}, condition: selection}
 ---
@@ -124,6 +126,32 @@ func TestPage_Office(t *testing.T) {
 		testAcceptanceForms(t, o, admin)
 		t.Run("printable report", func(t *testing.T) { testPeriodReport(t, o, admin) })
 	})
+	t.Run("advice", func(t *testing.T) { testAdvice(t, o, admin, as("reader")) })
+}
+
+func testAdvice(t *testing.T, o *office, admin, reader *siteUser) {
+	const login = "Oct  1 12:00:00 web sshd[7]: Accepted password for www-data from 203.0.113.7 port 4000 ssh2"
+	advice := []string{"What it meansSomebody logged in over SSH", "What to checkFind out", "What to doIf not"}
+	expectView(t, admin.get("/page/rules/40101"), 200, advice...)
+	expectView(t, admin.get("/page/rules/5710"), 200, "!What it means")
+	const trial = "/page/rules/try"
+	expectView(t, admin.post(admin.get(trial), trial, url.Values{"logs": {login}}), 200, advice...)
+
+	// The reader may not read rules, and opens the alert through its group in the inbox.
+	o.send(o.web, "1:/var/log/auth.log:"+login)
+	o.send(o.web, `1:/var/log/doors.json:{"door":"cellar"}`)
+	const title = "The system account www-data logged in."
+	var inbox view
+	o.Wait("the inbox has both alerts", func() bool {
+		inbox = reader.get("/page/alerts")
+		return strings.Contains(inbox.text(), title) && strings.Contains(inbox.text(), "Another rule")
+	})
+	expectView(t, reader.get(inbox.link(title)), 200, append(advice, "!as written")...)
+	imported := reader.get(inbox.link("Another rule"))
+	expectView(t, imported, 200, "What it meansThe <b>cellar</b> is open", "!What to check", "!What to do")
+	if strings.Contains(imported.html, "<b>cellar") {
+		t.Error("a rule's text has become markup")
+	}
 }
 
 // withCommas formats a number below a million as the page does.
@@ -244,8 +272,8 @@ func testRules(t *testing.T, admin, author, reader *siteUser) {
 	expectView(t, admin.get("/page/rules/5710"), 200, `<rule id="5710"`, "ruleset/rules/", "Counted by", "5712")
 	safe := admin.get(search + "q=safe&language=sigma")
 	id := safe.text()[strings.Index(safe.text(), "File ")+len("File "):][:9]
-	expectView(t, admin.get(safe.link(id)), 200, "6# doors that stay shut",
-		"13 condition: selection From etc/rules/office.yml", "!cellar", "!sources")
+	expectView(t, admin.get(safe.link(id)), 200, "8# doors that stay shut",
+		"15 condition: selection From etc/rules/office.yml", "!cellar", "!sources")
 	expectView(t, admin.get("/page/rules/181"), 200, `<rule id="181" level="12">`, "built-in/health.xml", "Parents")
 	expectView(t, admin.get("/page/rules/99"), 404, "has loaded no rule 99")
 

@@ -5,11 +5,14 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf16"
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/installation/config"
+	"testudo/internal/testkit/check"
 )
 
 const (
@@ -161,5 +164,51 @@ func TestServices_NameTheAuthorOfASigmaRule(t *testing.T) {
 		if got := posted(t, config.Integration{Name: "n", Type: name, APIKey: "k"}, credited).body; !strings.Contains(got, "4711abc") || !strings.Contains(got, "The maintainers") {
 			t.Errorf("%s: %s", name, got)
 		}
+	}
+}
+
+// postedWithAdvice is like posted, for a rule whose three sentences are text.
+func postedWithAdvice(t *testing.T, c config.Integration, record, text string) string {
+	t.Helper()
+	s := newServer(t, nil)
+	c.HookURL, c.Timeout = config.Secret(s.URL), time.Minute
+	advise := func(event.Citation) (event.Advice, string) {
+		return event.Advice{Means: text, Check: text, Do: text}, ""
+	}
+	d, err := Destination(&c, Options{Home: newHome(t, nil), Debug: func() bool { return false }, Advise: advise})
+	check.Must(t, err)
+	defer d.Close()
+	check.Must(t, deliver(t, d, record))
+	return (<-s.requests).body
+}
+
+func TestServices_Advice(t *testing.T) {
+	template := &config.Webhook{Body: `{"a": "{{advice.do}}", "b": {{advice.means}}}`, BodyLine: 1}
+	for _, test := range []struct {
+		integration config.Integration
+		text        string
+		count       int
+	}{
+		{config.Integration{Name: "slack"}, "Ring &lt;@U1&gt;", 3},
+		{config.Integration{Name: "slack", Webhook: template}, "Ring &lt;@U1&gt;", 2},
+		{config.Integration{Name: "teams"}, "Ring <@U1>", 3},
+		{config.Integration{Name: "discord"}, "Ring \\<@\u200bU1\\>", 3},
+		{config.Integration{Name: "pagerduty", APIKey: "k"}, "Ring <@U1>", 3},
+		{config.Integration{Name: "splunk", APIKey: "k"}, "Ring", 0},
+	} {
+		body := fmt.Sprint(decode(t, postedWithAdvice(t, test.integration, record, "Ring <@U1>")))
+		if strings.Count(body, test.text) != test.count {
+			t.Errorf("%s gets %s, want %d times %s", test.integration.Name, body, test.count, test.text)
+		}
+	}
+}
+
+func TestServices_AdviceTakesItsRoomFromTheLog(t *testing.T) {
+	long := strings.Repeat("\x01", 2*maxLog)
+	teams := config.Integration{Name: "teams"}
+	with := postedWithAdvice(t, teams, recordWith(long), long)
+	without := postedWithAdvice(t, teams, recordWith(long), "")
+	if len(with) > len(without) || !strings.Contains(with, "What to do") {
+		t.Errorf("the message has %d bytes with advice, and %d without", len(with), len(without))
 	}
 }

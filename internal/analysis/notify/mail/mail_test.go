@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
@@ -347,5 +348,24 @@ func TestWriteNotification_Place(t *testing.T) {
 		if !strings.Contains(b.String(), "\r\nSrc Location: PE / Cusco\r\nPortion") {
 			t.Errorf("got %s", &b)
 		}
+	}
+}
+
+func TestSend_Advice(t *testing.T) {
+	s := new(server)
+	s.start(t)
+	advise := func(c event.Citation) (event.Advice, string) {
+		return event.Advice{Means: fmt.Sprint(c.RuleID, " ", c.Description), Do: "Ring."}, ""
+	}
+	destinations, err := Destinations(settings(s.address), t.TempDir(), advise)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := destinations[0].Send(t.Context(), []*forward.Alert{alert(t, 10, "High.", `"full_log":"one"`)}); err != nil {
+		t.Fatal(err)
+	}
+	_, messages := s.received()
+	if len(messages) != 1 || !strings.Contains(messages[0], "\nWhat it means: 5712 High.\nWhat to do: Ring.\nPortion of the log") {
+		t.Errorf("got %q", messages)
 	}
 }

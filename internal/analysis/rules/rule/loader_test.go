@@ -87,6 +87,7 @@ func FuzzRead(f *testing.F) {
 	f.Add(`<group name="g,"><rule id="100" level="3" frequency="4" timeframe="9"><if_matched_sid>1</if_matched_sid><same_srcip/><description>$(id) $(</description></rule></group>`)
 	f.Add(`<group name="g,"><rule id="100" level="0"><if_sid>1, </if_sid><match>a|^b</match><field name="x" type="pcre2">y</field><time>9pm-6</time><weekday>sun,mon</weekday><description>d</description></rule></group>`)
 	f.Add(`<group name="g,"><rule id="1" level="3" overwrite="yes"><if_group>b</if_group><list field="x">etc/lists/a</list><mitre><id>T1</id></mitre><description>d</description></rule></group>`)
+	f.Add(`<group name="g,"><rule id="1" level="3" overwrite="yes"><info>Do: a</info><info>Do:</info><info>b</info><description>d</description></rule></group>`)
 	f.Fuzz(func(t *testing.T, text string) {
 		l, accepted := read(t, text)
 		if !accepted {

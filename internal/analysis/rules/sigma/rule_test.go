@@ -334,6 +334,7 @@ func FuzzLoad(f *testing.F) {
 		"---\nfilter: {rules: a, s: {f|cidr: '::/0'}, condition: s}\n---\ntitle: C\ncorrelation: {type: value_count, rules: a, timespan: 1m, condition: {field: f, gt: 1}}\n"+
 		"---\nsources: [{logsource: {product: test}, format: log, root: r, fields: {f: [g, h]}}]", `{"f":" /ab"}`)
 	f.Add("name: a\n"+ruleWith("s: {f: a}\ncondition: s")+"---\ntitle: C\ncorrelation: {type: temporal, timespan: 1M, condition: a or not (a and a)}", "{}")
+	f.Add("advice: {means: a, check: ~, do: [b]}\n"+ruleWith("s: {f: a}\ncondition: s"), "{}")
 	f.Fuzz(func(t *testing.T, text, log string) {
 		set := loadText(text)
 		m := set.Matcher()

@@ -34,6 +34,9 @@
     <if_sid>990102</if_sid>
     <field name="job">^payroll$|^orders$</field>
     <description>Backup: critical job $(job) failed.</description>
+    <info>Means: Data that the business needs has no current backup.</info>
+    <info>Check: Read the backup program's log for the cause.</info>
+    <info>Do: Remove the cause, and run the job again today.</info>
   </rule>
 
   <!-- Three failures of one job within a day. -->
@@ -41,6 +44,9 @@
     <if_matched_sid>990102</if_matched_sid>
     <same_field>job</same_field>
     <description>Backup: job $(job) keeps failing.</description>
+    <info>Means: A backup job has failed several times, so its data may be unprotected.</info>
+    <info>Check: Find out when the job last succeeded.</info>
+    <info>Do: Remove the cause, run the job again, and try to restore a file.</info>
   </rule>
 
 </group>

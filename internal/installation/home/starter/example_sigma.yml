@@ -26,6 +26,10 @@ detection:
 falsepositives:
   - A storage is being replaced
 level: high
+advice:
+  means: Somebody deleted all stored backups, as ransomware does before it encrypts.
+  check: Ask whether an administrator is replacing a storage.
+  do: If not, disconnect the host, and make sure that your other backups are intact.
 ---
 # A filter makes an exception without changing the rule.
 title: The rotation may purge backups
