@@ -121,12 +121,12 @@ func TestPage_Office(t *testing.T) {
 	t.Run("add an agent", func(t *testing.T) { testAddAgent(t, admin, as("installer"), as("reader")) })
 	t.Run("rules", func(t *testing.T) { testRules(t, admin, as("author"), as("reader")) })
 	t.Run("try", func(t *testing.T) { testTry(t, admin, as("installer"), as("author")) })
+	t.Run("advice", func(t *testing.T) { testAdvice(t, o, admin, as("reader")) })
 	t.Run("vulnerabilities", func(t *testing.T) {
 		testVulnerabilityViews(t, o, admin, as("reader"))
 		testAcceptanceForms(t, o, admin)
 		t.Run("printable report", func(t *testing.T) { testPeriodReport(t, o, admin) })
 	})
-	t.Run("advice", func(t *testing.T) { testAdvice(t, o, admin, as("reader")) })
 }
 
 func testAdvice(t *testing.T, o *office, admin, reader *siteUser) {
