@@ -93,7 +93,7 @@ func TestNotifications_ReachAllDestinations(t *testing.T) {
 	}
 }
 
-// A chat that was down gets the urgent alert first, and then one message for the alike ones.
+// A chat that was down gets the urgent alert first, with its advice, and then one message for the alike ones.
 func TestNotifications_FoldABacklog(t *testing.T) {
 	t.Parallel()
 	posts := make(chan string, 100)
@@ -109,7 +109,8 @@ func TestNotifications_FoldABacklog(t *testing.T) {
 	}))
 	defer hook.Close()
 	c := eventHome(t,
-		goodRules+`<group name="g,"><rule id="299" level="15"><if_sid>100</if_sid><match>urgent</match><description>Urgent.</description></rule></group>`)
+		goodRules+`<group name="g,"><rule id="299" level="15"><if_sid>100</if_sid><match>urgent</match><description>Urgent.</description>
+		<info>Do: Ring the owner.</info></rule></group>`)
 	filter := config.AlertFilter{RuleIDs: []int{100, 299}}
 	c.Notifications.Integrations = []config.Integration{{
 		Name:        "slack",
@@ -124,7 +125,9 @@ func TestNotifications_FoldABacklog(t *testing.T) {
 	}
 	check.Must(t, n.analysis.events.Submit(t.Context(), []byte("1:/var/log/app:an urgent alarm")))
 	check.Eventually(t, "the chat has two messages", func() bool { return len(posts) >= 2 })
-	<-posts
+	if urgent := <-posts; !strings.Contains(urgent, "Ring the owner.") {
+		t.Errorf("the first message lacks the rule's advice: %s", urgent)
+	}
 	if folded := <-posts; !strings.Contains(folded, `"50 alerts: `) {
 		t.Errorf("the second message is %s", folded)
 	}
