@@ -42,6 +42,7 @@ var changes = map[string]change{
 	"agents groups":  routine("Change groups of agent", "set", "add", "remove"),
 	"groups add":     routine("Add group"),
 	"groups set":     routine("Change ephemeral group"),
+	"groups collect": routine("Change logs of group"),
 	"groups remove":  routine("Remove groups"),
 
 	"vulnerabilities accept": routine("Accept findings"),

@@ -24,6 +24,8 @@ type addAgentPage struct {
 	Problem     string
 	Notes       []string
 	Commands    string
+	Host        string // the host's own part, if the system has one
+	Collect     string // the command that makes the group's agents send the host's logs
 	HasPassword bool
 	Placeholder string // stands in Commands for a password that the user may not read
 }
@@ -57,6 +59,10 @@ func (h *Handler) addAgent(r *request) (content, error) {
 	if err == nil {
 		p.Commands, err = setup.Commands(system)
 	}
+	if err == nil {
+		p.Host, err = agentsetup.HostCommands(system)
+	}
+	p.Collect = "testudo groups collect " + cmp.Or(group, "default") // Options.Validate refuses a name that looks like a flag
 	switch {
 	case err != nil:
 		p.Problem = sentence(err.Error())

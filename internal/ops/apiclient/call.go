@@ -148,6 +148,9 @@ func (r *request) send(ctx context.Context, api *client.Client, op *contract.Ope
 	if op.Body == nil {
 		return api.Do(ctx, op.Method, target, "", nil)
 	}
+	if text, isText := r.members["text"].(string); isText && op.Body.Type == contract.String {
+		return api.Do(ctx, op.Method, target, op.Body.ContentType, []byte(text))
+	}
 	body, err := json.Marshal(r.members)
 	if err != nil {
 		return nil, fmt.Errorf("encode the body: %w", err)

@@ -1,5 +1,5 @@
-// Package agentsetup writes the commands that install an agent and connect it to a node. The
-// command "testudo agents setup" and the web UI show them.
+// Package agentsetup writes the commands that install an agent and connect it to a node, and those
+// that make its host log what the rules need. The command "testudo agents setup" and the web UI show them.
 package agentsetup
 
 import (
@@ -125,11 +125,11 @@ func (s *Setup) Commands(system string) (string, error) { return render(system, 
 // restart it. Commands gives a new agent the same settings.
 func Tuning(system string) (string, error) { return render("tune "+system, nil) }
 
-func render(name string, s *Setup) (string, error) {
+func render(name string, values any) (string, error) {
 	functions := template.FuncMap{"join": strings.Join, "sh": quoteShell, "powershell": quotePowerShell}
-	templates := template.Must(template.New("").Funcs(functions).Parse(commands))
+	templates := template.Must(template.New("").Funcs(functions).Parse(commands + hostCommands))
 	var text strings.Builder
-	err := templates.ExecuteTemplate(&text, name, s)
+	err := templates.ExecuteTemplate(&text, name, values)
 	return text.String(), err
 }
 
