@@ -206,7 +206,9 @@ func testAddAgent(t *testing.T, admin, installer, reader *siteUser) {
 		"WAZUH_REGISTRATION_PORT=", "logcollector.queue_size=5000")
 	expectView(t, admin.get(add+"?system=windows&address=a.example.org,+b.example.org&name=pc-1"), 200,
 		"msiexec", "WAZUH_MANAGER=a.example.org,b.example.org", "WAZUH_AGENT_NAME=pc-1", "!apt-get", "!move to another node")
-	expectView(t, admin.get(add), 200, "move to another node")
+	expectView(t, admin.get(add), 200, "move to another node", "augenrules", "testudo groups collect default")
+	expectView(t, admin.get(add+"?system=windows&group=web"), 200, "Sysmon.zip", "testudo groups collect web", "!augenrules")
+	expectView(t, admin.get(add+"?system=macos"), 200, "installer -pkg", "!groups collect")
 	expectView(t, admin.get(add+"?address=a%3Breboot"), 200, "takes letters", "!apt-get")
 	expectView(t, admin.get(add+"?group=nothing"), 200, "The group doesn’t exist", "!apt-get")
 	expectView(t, admin.get(add+"?group=web&default=1"), 200, "default,web", "!rootcheck")

@@ -125,6 +125,8 @@ var (
 	ComposePlugin = row(Need{tests: "Compose in a virtual machine", remedy: "install docker-compose from conda-forge", find: programs("docker-compose")})
 	Namespaces    = row(Need{tests: "processes that stand for containers", remedy: "install iproute2 and util-linux", find: programs("unshare", "nsenter", "ip")})
 
+	PowerShell = row(Need{tests: "the commands for Windows hosts", remedy: "install powershell from conda-forge", find: programs("pwsh")})
+
 	OpenSSL = row(Need{tests: "comparisons with OpenSSL", remedy: "install openssl", find: programs("openssl")})
 	HAProxy = row(Need{tests: "a real agent behind HAProxy", remedy: "install haproxy", find: programs("/usr/sbin/haproxy")})
 	Python  = row(Need{tests: "integration scripts, packages read by Python, and comparisons with libpcre2", remedy: "install python3", find: programs("python3")})
