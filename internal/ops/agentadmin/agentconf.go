@@ -61,7 +61,7 @@ func (a *Admin) Collect(ctx context.Context, group string, edit collectconf.Edit
 		return c, fmt.Errorf("somebody has just changed %s, so it stays as it is; run the command again", c.Path)
 	}
 	c.Changed = err == nil
-	return c, err
+	return c, a.node.Advise(err)
 }
 
 // editStoredConf changes an agent.conf in the home of a stopped master.
@@ -86,7 +86,7 @@ func editStoredConf(ctx context.Context, root confine.Dir, group string, change 
 func (a *Admin) editServedConf(ctx context.Context, path string, change func(string) (string, error)) error {
 	before, err := ctl.Data[editapi.Text](a.node.Call(ctx, "getFileText", ctl.Args{"path": path}))
 	if err != nil {
-		return a.node.Advise(err)
+		return err
 	}
 	if before.Version == "" { // the text is masked or missing
 		return fmt.Errorf("can't change %s: %s", path, before.ReadOnly)
@@ -96,5 +96,5 @@ func (a *Admin) editServedConf(ctx context.Context, path string, change func(str
 		return err
 	}
 	_, err = a.node.Call(ctx, "putFileText", ctl.Args{"path": path, "version": before.Version, "text": after})
-	return a.node.Advise(err)
+	return err
 }
