@@ -35,7 +35,7 @@ func (*agentSetupCmd) Help() string {
 	return "The commands download Wazuh's agent in the version that this cluster presents, " +
 		"and set it up to keep its log lines when it loses its node. If enrolment needs a password, they contain it. " +
 		"The host's own part follows: auditd with Testudo's rules on Linux; the audit policy, script block logging and Sysmon on Windows. " +
-		"'testudo groups collect' makes the agents send these logs."
+		"'testudo groups collect GROUP' makes the agents send these logs."
 }
 
 func (c *agentSetupCmd) options() agentsetup.Options {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"testudo/api/client"
 	"testudo/internal/agents/groups"
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/feature/mounted"
@@ -55,13 +56,19 @@ func (a *Admin) Collect(ctx context.Context, group string, edit collectconf.Edit
 	switch {
 	case errors.Is(err, errUnchanged):
 		return c, nil
-	case errors.Is(err, groups.ErrNotFound), errcode.Has(err, errcode.GroupAbsent):
+	case errors.Is(err, groups.ErrNotFound), hasCode(err, errcode.GroupAbsent):
 		return c, a.unknownGroup(ctx, group)
-	case errors.Is(err, groups.ErrConfChanged), errcode.Has(err, errcode.FileChanged):
+	case errors.Is(err, groups.ErrConfChanged), hasCode(err, errcode.FileChanged):
 		return c, fmt.Errorf("somebody has just changed %s, so it stays as it is; run the command again", c.Path)
 	}
 	c.Changed = err == nil
 	return c, a.node.Advise(err)
+}
+
+// hasCode is errcode.Has for the errors of both the local socket and the HTTP API.
+func hasCode(err error, code errcode.Code) bool {
+	refusal, isRemote := errors.AsType[*client.Error](err)
+	return isRemote && refusal.Code == int(code) || errcode.Has(err, code)
 }
 
 // editStoredConf changes an agent.conf in the home of a stopped master.
