@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/sorted"
 )
 
@@ -101,11 +102,11 @@ func SaveHostFiles(dir string, systems []string) (paths []string, _ error) {
 		paths = append(paths, path)
 	}
 
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := fileowner.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
 	for _, path := range paths {
-		if err := os.WriteFile(path, []byte(files[filepath.Base(path)]), 0o644); err != nil {
+		if err := fileowner.WriteFile(path, []byte(files[filepath.Base(path)]), 0o644); err != nil {
 			return nil, err
 		}
 	}
