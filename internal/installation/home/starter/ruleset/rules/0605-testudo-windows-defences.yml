@@ -118,7 +118,8 @@ detection:
   clears:
     CommandLine|re|i:
       - 'wevtutil[.exe"]* +(cl|clear-log) '
-      - '\bclear-eventlog +[-"''$\w]'
+      # Ansible's module for logs has the excepted line, whatever its task.
+      - '\bclear-eventlog +(?!-logname \$name\b)[-"''$\w]'
       - '\bremove-eventlog +(-logname +)?\W?(security|system|application)\b'
       - '(\bcall +cleareventlog|\.cleareventlog\(|\.clearlog\()'
       - '\b(del|erase|remove-item|rm) [^;|&]{0,40}\\winevt\\logs\\(?!archive-)'

@@ -20,7 +20,7 @@ detection:
   # Administrators use PsExec and winrs too, mostly for a named program, and without a password.
   by_remote_shell:
     CommandLine|re|i:
-      - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( [-/][cp] |\bcmd[.exe"]*$|\b(powershell|rundll32|whoami)\b|\\(temp|public|programdata)\\)'
+      - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( -[cp] |\bcmd[.exe"]*$|\b(powershell|rundll32|whoami)\b|\\(temp|public|programdata)\\)'
       - '(psexec|paexec)(64)?[.exe"]* [^;|&]*-(s|si|is|sid) [^;|&]*\b(cmd|powershell)\b'
       - 'winrs[.exe"]* +[^;|&]*[-/]r(emote)?:[^;|&]*( [-/]p(assword)?:|\b(cmd|powershell|whoami)\b)'
       - 'invoke-command [^;|&]*-computername [^;|&]{0,99}\{ *(start-process |& )?\W?c:\\(users\\public|programdata|windows\\temp)\\[-\w]+\.exe\W*\}'
