@@ -6,6 +6,8 @@
 #   [.exe"]*   ends a program's name, with or without .exe and a quote
 #   [^;|&]*    stays within one command
 #   \W?        is a quote, if there is one
+#
+# A "contains" above a pattern repeats the pattern's rare words, so that most events never reach it.
 
 title: Text that only mentions a command
 id: 30d21a2e-e0b1-43de-ac9f-9147c2f558e3

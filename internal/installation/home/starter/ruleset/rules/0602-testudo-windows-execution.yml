@@ -95,13 +95,15 @@ detection:
       - 'mshta[.exe"]* +\W?(https?:|ftp:|vbscript:|javascript:|about:|\\\\\d)'
       - 'regsvr32[^;|&]*([-/]i:\W?(https?:|ftp:|\\\\)|[-/]i:[^;|&]*scrobj)'
       - 'rundll32[^;|&]*(javascript:|vbscript:|runhtmlapplication)'
-      - '(rundll32|regsvr32)[.exe"]* +(/s +)?"?\\\\([\d.]+|\S+@\w+)\\'
       - 'wmic [^;|&]*/format: *\W?(https?:|\\\\)'
       - 'msiexec[^;|&]*[-/](i|package) *\W?(http://|https://([\d.]+[:/]|\S+\.(png|jpg|gif|txt|dat)\b))'
       - 'script:https?:'
       - 'hh\.exe"? +\W?http'
       - 'syncappvpublishingserver\S* +"?n; *\S'
-  condition: runs
+  from_share:
+    CommandLine|contains: ['32 \\\\', '32 "\\\\', '.exe \\\\', '.exe "\\\\', '.exe" \\\\', '/s \\\\']
+    CommandLine|re|i: '(rundll32|regsvr32)[.exe"]* +(/s +)?"?\\\\([\d.]+|\S+@\w+)\\'
+  condition: runs or from_share
 advice:
   means: A trusted part of Windows was told to run foreign code, so that virus scanners and allow lists don't object.
   check: Look at the address or script in the command, and ask the user what they opened at that time.
@@ -115,6 +117,7 @@ tags: [attack.t1059.005, attack.t1059.007, attack.t1218, attack.t1127.001]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
   by_loader:
+    CommandLine|contains: [wscript, mshta, rundll32, regsvr32, InstallUtil, RegAsm, RegSvcs, cmstp, odbcconf, pcalua, call create]
     CommandLine|re|i:
       - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\users\\public(\\\w+)?|\\programdata|\\perflogs|\\windows\\tasks|\\appdata\\\w+|%appdata%)\\[^\\" ]+\.\w'
       - '(wscript|mshta|rundll32|regsvr32|installutil|regasm|regsvcs|cmstp|odbcconf|pcalua|call create)[.exe"]* [^;|&]{0,60}(\\temp|%te?mp%|\\downloads)\\([^\\]+\.(zip|rar|7z)[^\\]*\\)?[^\\"]+\.(vb[se]|jse?|wsf|hta|dll|ocx|cpl|inf|sct|dat|png|jpg|txt|exe)\b'
@@ -123,6 +126,7 @@ detection:
       - 'rundll32[.exe"]* +"?[^ ,]*\\appdata\\roaming\\'
   # Installers, builds and management agents run these from Temp all day, so Temp counts only if they hide.
   by_interpreter:
+    CommandLine|contains: [.ps1, .bat, .cmd, cscript, MSBuild]
     CommandLine|re|i:
       - '( -f | -file | /c |(cscript|msbuild)[.exe"]* (/\S+ ){0,3})"?c:\\(users\\public\\|(programdata|perflogs|windows\\tasks|users\\[^\\]+\\appdata\\roaming)\\[^\\" ]+\.)(?![^ ]*exe\b)'
       - ' -w hidden [^;|&]*\\(temp|appdata|programdata)\\[^;|&]*\.ps1'
@@ -179,6 +183,7 @@ detection:
     - CommandLine|contains: [powershell, pwsh]
     - OriginalFileName: [PowerShell.EXE, pwsh.dll]
   encoded:
+    CommandLine|contains|windash: [' -e ', ' -ec ', ' -en']
     CommandLine|re|i: '\s[-/–]e(c|n[a-z]*)? +\W?[a-z\d+/]{12}'
   # Ansible, Puppet and editors encode their commands too, but spell the option out and hide no window.
   sign_abbreviated:

@@ -32,6 +32,7 @@ tags: [attack.t1543.003, attack.t1574.011]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
   unusual_program:
+    CommandLine|contains: [binPath=, -BinaryPathName, ImagePath, ServiceDll, command=]
     CommandLine|re|i:
       - '(binpath=|-binarypathname|(imagepath|servicedll)[^;|&]{0,30}(/d|-value))[^;|&]{0,30}(\\(users|temp|perflogs|tasks|programdata)|%te?mp%)\\[^"]{0,80}\.(exe|dll|sys|bat|ps1)\b'
       - '(binpath=|-binarypathname|imagepath[^;|&]{0,30}(/d|-value)) *\W*(\S+\\)?(cmd|comspec|powershell|pwsh|mshta|rundll32|regsvr32|wscript|net)[.exe"%]* '
@@ -133,8 +134,10 @@ detection:
     CommandLine|re|i:
       - '(set-wmiinstance|new-ciminstance|\[wmiclass\])[^;|&]{0,120}(commandlineeventconsumer|activescripteventconsumer|__filtertoconsumerbinding|__eventfilter)'
       - '(commandlineeventconsumer|activescripteventconsumer|__filtertoconsumerbinding|__eventfilter) +create\b'
-      - 'mofcomp[^;|&]*\\(users|temp)\\[^;|&]*\.mof'
-  condition: subscribes
+  compiles:
+    CommandLine|contains: mofcomp
+    CommandLine|re|i: 'mofcomp[^;|&]*\\(users|temp)\\[^;|&]*\.mof'
+  condition: subscribes or compiles
 advice:
   means: Windows' management service will start a command when some event happens, which few people ever look for.
   check: List the subscriptions on the WMI tab of Microsoft's Autoruns, and find out who needs this one.
@@ -147,14 +150,17 @@ level: medium
 tags: [attack.t1136.001, attack.t1136.002, attack.t1078.001, attack.t1564.002]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
-  adds:
+  by_script_or_registry:
     CommandLine|re|i:
-      - '\bnet1?[.exe"]* +users? ([^;|&]* )?/add?\b'
-      - '\bnet1?[.exe"]* +users? +\W?(guest|administrator|defaultaccount)\b[^;|&]*/active:y'
       - '\bnew-localuser +[-"''$\w]'
       - '\benable-localuser +(-name +)?\W?(guest|administrator)\b'
       - '(\badd|-itemproperty) [^;|&]*specialaccounts\\userlist'
-  condition: adds
+  by_net:
+    CommandLine|contains: [/add, /active]
+    CommandLine|re|i:
+      - '\bnet1?[.exe"]* +users? ([^;|&]* )?/add\b'
+      - '\bnet1?[.exe"]* +users? +\W?(guest|administrator|defaultaccount)\b[^;|&]*/active:y'
+  condition: by_net or by_script_or_registry
 advice:
   means: Somebody made an account from the command line, as intruders do to come back later.
   check: Find out who asked for the account.

@@ -99,6 +99,7 @@ detection:
       - 'set-netfirewallprofile (?!-name \$profile )[^;|&]{0,80}(-enabled[ :]+\W?(false|0)|-defaultinboundaction +allow)'
       - 'enablefirewall\b[^;|&]{0,40}(/d|-value) +\W?(0x)?0+\b'
   opens_for_intruder:
+    CommandLine|contains: firewall
     CommandLine|re|i:
       - '(firewall +add|new-netfirewallrule) [^;|&]*program[= ][^;|&]{0,30}\\(users\\public|temp|perflogs)\\'
       - '(firewall +add|new-netfirewallrule) [^;|&]*localport[= ]+(4444|1337|31337)\b'
@@ -147,6 +148,7 @@ detection:
       - 'complus_etwenabled *= *\W?0'
   # Version 2 knows neither script block logging nor the virus scanner.
   old_powershell:
+    CommandLine|contains: [' -v 2', ' -ver']
     CommandLine|re|i: 'powershell[.exe"]* +(-\w+ +)?-v(ersion|er)? +2(\.0)?\b'
   condition: turns_off or old_powershell
 advice:

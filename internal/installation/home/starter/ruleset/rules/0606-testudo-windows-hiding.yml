@@ -20,12 +20,14 @@ detection:
       - \taskhostw.exe
       - \dllhost.exe
       - \RuntimeBroker.exe
-  # Containers and the setup of a new Windows have system folders of their own.
   system_folder:
+    Image|re|i: '^c:\\windows\\sys(tem32|wow64)\\[^\\]+$'
+  # Containers, updates and the setup of a new Windows have system folders of their own.
+  other_system_folder:
     Image|re|i: '^(?!.*\\(users|temp)\\).*(\\windows|systemroot%?)\\(sys(tem32|wow64)|winsxs\\[^\\]+)\\[^\\]+$'
   misspelt:
     Image|endswith: [\svch0st.exe, \scvhost.exe, \svhost.exe, \svchosts.exe, \lsas.exe, \lsasss.exe, \csrs.exe, \expl0rer.exe]
-  condition: system_name and not system_folder or misspelt
+  condition: system_name and not (system_folder or other_system_folder) or misspelt
 advice:
   means: A program has the name of a part of Windows, but isn't that part.
   check: Look at the file's maker and signature.
@@ -81,8 +83,10 @@ detection:
   in_stream:
     CommandLine|re|i: '(\.txt|\.log|\.jpg|\.png|\.docx?|\.pdf|\.dat|\.ini):[-\w]+\.(exe|dll|vbs|js|ps1|bat|hta)\b'
   by_attribute:
+    CommandLine|contains: attrib
     CommandLine|re|i: 'attrib[.exe"]* (?=[^;|&]*\+h)[^;|&]*\\(users\\public|programdata|appdata|temp)\\[^;|&]*\.(exe|dll|vbs|js|ps1|bat)\b'
   as_copy:
+    CommandLine|contains: [copy, 'cp c:', 'cp $']
     CommandLine|re|i: '\b(copy|copy-item|cp) [^;|&]*\\(cmd|powershell|certutil|rundll32|mshta)\.exe\W? [^;|&]*\\(users|programdata|temp)\\'
   condition: in_stream or by_attribute or as_copy
 advice:

@@ -23,7 +23,6 @@ detection:
       - '(psexec|paexec)(64)?[.exe"]* (?=[^;|&]*(\\\\|@))[^;|&]*( -[cp] |\bcmd[.exe"]*$|\b(powershell|rundll32|whoami)\b|\\(temp|public|programdata)\\)'
       - '(psexec|paexec)(64)?[.exe"]* [^;|&]*-(s|si|is|sid) [^;|&]*\b(cmd|powershell)\b'
       - 'winrs[.exe"]* +[^;|&]*[-/]r(emote)?:[^;|&]*( [-/]p(assword)?:|\b(cmd|powershell|whoami)\b)'
-      - 'invoke-command [^;|&]*-computername [^;|&]{0,99}\{ *(start-process |& )?\W?c:\\(users\\public|programdata|windows\\temp)\\[-\w]+\.exe\W*\}'
   by_psexec_here:
     ParentImage|endswith: \PSEXESVC.exe
     Image|endswith: [\cmd.exe, \powershell.exe]
@@ -32,6 +31,9 @@ detection:
     CommandLine|re|i: '/c +"?(whoami|nltest|net1? +(user|group))\b[^>]*$'
   by_tool:
     CommandLine|re|i: '\b(invoke-(wmiexec|smbexec|psexec|dcom)|sharpwmi|sharprdp|evil-winrm|(wmi|smb|at|dcom|ps)exec\.py)\b'
+  by_remoting:
+    CommandLine|contains: Invoke-Command
+    CommandLine|re|i: 'invoke-command [^;|&]*-computername [^;|&]{0,99}\{ *(start-process |& )?\W?c:\\(users\\public|programdata|windows\\temp)\\[-\w]+\.exe\W*\}'
   condition: 1 of by_*
 advice:
   means: Somebody ran a program on another host or with the system's rights, as intruders do to spread.
