@@ -22,7 +22,8 @@ const blockedRule = `<group name="blocked,"><rule id="100900" level="9"><decoded
 <list field="srcip" lookup="address_match_key">etc/lists/from-url/blocked</list><srcgeoip>^BE</srcgeoip>
 <description>Blocked $(srcip)</description></rule></group>`
 
-// A GeoIP database and a downloaded list reach all nodes, and the next master goes on with both.
+// A GeoIP database, a downloaded list and a release of Sigma rules reach all nodes, and the next master
+// goes on with them.
 func TestFailover_CountriesAndNetworks(t *testing.T) {
 	t.Parallel()
 	var blocklist atomic.Value
@@ -31,8 +32,10 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 		io.WriteString(w, blocklist.Load().(string))
 	}))
 	t.Cleanup(server.Close)
+	publisher := startSigmaPublisher(t)
 	c := e2e.StartElectionWith(t, apitest.Options{Eligible: 2, Prepare: func(n *apitest.Node) {
 		n.Append(layout.Settings, fmt.Sprintf("lists: [{name: blocked, url: %q, every: 1s}]\n", server.URL))
+		n.Append(layout.Settings, fmt.Sprintf("sigma: {url: %q, every: 1s}\n", publisher.url))
 		n.Replace(config.ConfPath, "</ruleset>", "<list>etc/lists/from-url/blocked</list></ruleset>")
 		n.Write("etc/rules/blocked.xml", blockedRule)
 	}})
@@ -58,6 +61,8 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 	master.Write("etc/lists/cities.mmdb", database)
 	waitAlert(worker, "192.0.2.1")
 
+	publisher.updateAndRollBack(c, master, worker)
+
 	c.Run(master, failover.Request{Op: failover.OpTransfer, Name: next.Name})
 	c.WaitMaster(next)
 	waitAlert(next, "192.0.2.2")
@@ -71,4 +76,6 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 	if worker.Read("etc/lists/cities.mmdb") != database {
 		t.Error("the broken database has reached the worker")
 	}
+	waitStatus(next, "as a rollback left them")
+	publisher.wantNextRelease(c, worker)
 }

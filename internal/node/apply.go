@@ -226,7 +226,7 @@ func newReloads(b *base, all []*service, reloadUnlessHeld func(context.Context) 
 	}
 	// The identity and settings.follow need no work here, because their users read the files.
 	owns := func(c *config.Config) []any {
-		return []any{&c.HasIdentity, &c.Testudo.Follow, &c.Testudo.RefuseSharedKey, &c.Testudo.AutoRebalance, &c.Testudo.Lists}
+		return []any{&c.HasIdentity, &c.Testudo.Follow, &c.Testudo.RefuseSharedKey, &c.Testudo.AutoRebalance, &c.Testudo.Lists, &c.Sigma}
 	}
 	s.applies("cluster", owns, func(_ context.Context, next *config.Config) error {
 		b.key.SetRefuses(next.Testudo.RefuseSharedKey)

@@ -26,6 +26,7 @@ import (
 	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/haproxy"
 	"testudo/internal/feature/outage"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/roster"
@@ -76,6 +77,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterRestarts,
 	(*roleRunner).masterHAProxy,
 	(*roleRunner).masterLists,
+	(*roleRunner).masterSigma,
 	(*roleRunner).masterSilences,
 	(*roleRunner).dailyBackup,
 	(*roleRunner).masterScale,
@@ -106,6 +108,7 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	outages   *outage.Master
 	coverage  *alertcoverage.Master
+	sigma     *sigmarefresh.Refresher
 	diagnosis *health.Master
 	haproxy   *haproxy.Helper // nil unless <haproxy_helper> is enabled
 }

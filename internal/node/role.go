@@ -26,6 +26,7 @@ import (
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/outage"
 	"testudo/internal/feature/refusalwatch"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
@@ -286,6 +287,7 @@ func (s *roleRunner) showRole() {
 		return nil
 	}))
 	s.show(snapshotOf("", func() statusview.StateGaps { return statusview.StateGaps{Tables: latest().tables.Gaps()} }))
+	s.show(snapshotOf("sigma_release", func() *sigmarefresh.Status { return latest().sigmaStatus() }))
 	s.show(snapshotOf("connected_to_master_since", func() *time.Time {
 		if w := latest().worker; w != nil {
 			return statusview.OptionalTime(w.member.Connected())

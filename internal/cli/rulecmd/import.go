@@ -2,14 +2,15 @@ package rulecmd
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
 	"testudo/internal/analysis/author/sigmaimport"
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/cli/command"
+	"testudo/internal/installation/config"
 	"testudo/internal/ops/authoring"
-	"testudo/internal/platform/lazyregexp"
 )
 
 // rulesetImportCmd installs or updates a release of Sigma rules.
@@ -24,14 +25,13 @@ type rulesetImportCmd struct {
 	JSON    bool     `name:"json" help:"Print the report as JSON."`
 }
 
-var importName = lazyregexp.New(`^[A-Za-z0-9_-]{1,64}$`)
-
 // Validate checks --name, --level and --status.
 func (c *rulesetImportCmd) Validate() error {
+	if err := config.CheckImportName(c.Name); err != nil {
+		return fmt.Errorf("--name %w", err)
+	}
 	statuses := []string{"stable", "test", "experimental"}
 	switch {
-	case !importName.MatchString(c.Name):
-		return errors.New("--name must have 1 to 64 letters, digits, '_' and '-'")
 	case c.Level != "" && !slices.Contains(sigma.Levels, c.Level):
 		return errors.New("--level must be one of " + strings.Join(sigma.Levels, ", "))
 	case slices.ContainsFunc(c.Status, func(status string) bool { return !slices.Contains(statuses, status) }):

@@ -9,10 +9,11 @@ import (
 
 // editTitles has the authors whose changes have no record yet. The API and the commands make their own.
 var editTitles = map[string]string{
-	ByEdit:    "Change files on disk",
-	ByOffline: "Change files on disk, found at start",
-	ByMount:   "Take over mounted files",
-	ByExpiry:  "Remove expired silences",
+	ByEdit:     "Change files on disk",
+	ByOffline:  "Change files on disk, found at start",
+	ByMount:    "Take over mounted files",
+	ByDownload: "Install downloaded rules",
+	ByExpiry:   "Remove expired silences",
 }
 
 // maxAudited is the number of files that a record names. The history has all.

@@ -24,6 +24,7 @@ const (
 	ByCommand  = "command"  // a command on the master's machine
 	ByMount    = "mount"    // a file in the directory of "testudo node --settings"
 	ByExpiry   = "expiry"   // the master has deleted an expired silence
+	ByDownload = "download" // the master has installed a release from its URL
 	ByRollback = "rollback" // "testudo config rollback"
 )
 

@@ -67,6 +67,15 @@ const (
 	FilesSource    = "files"
 )
 
+// Updater keeps some files current by itself, and so could undo a rollback. Its methods get the paths
+// of all files that the rollback changes.
+type Updater interface {
+	// RollbackNote says how long the rollback will last, or is "" if the Updater has none of the files.
+	RollbackNote(paths []string) string
+	// BeginRollback makes the Updater respect the rollback. The caller calls done after its last write.
+	BeginRollback(ctx context.Context, paths []string) (done func(), err error)
+}
+
 // Config configures a History.
 type Config struct {
 	Home    confine.Dir
@@ -82,6 +91,7 @@ type Config struct {
 type History struct {
 	cfg     Config
 	authors authors
+	updater Updater // may be nil
 	wake    chan struct{}
 	planKey string // HMAC key of Report.Plan, because a plain hash could reveal the secrets in the files
 
@@ -95,6 +105,9 @@ type History struct {
 func New(cfg Config) *History {
 	return &History{cfg: cfg, planKey: rand.Text(), wake: make(chan struct{}, 1), lock: make(chan struct{}, 1), scanned: map[string]bool{}}
 }
+
+// SetUpdater names the master's Updater. Call it before the History is in use.
+func (h *History) SetUpdater(u Updater) { h.updater = u }
 
 const (
 	retryPause = 10 * time.Second
@@ -208,8 +221,17 @@ func (h *History) Writing(user string) (done func(ctx context.Context, paths []s
 // Expiring is like Writing, for the master's own changes to silences. It first records the present files,
 // so that even a silence that came with a restore gets its entry.
 func (h *History) Expiring(ctx context.Context, note string) (done func(ctx context.Context, paths []string)) {
+	return h.beginOwn(ctx, ByExpiry, note)
+}
+
+// Downloading is like Expiring, for files that the master has downloaded.
+func (h *History) Downloading(ctx context.Context, note string) (done func(ctx context.Context, paths []string)) {
+	return h.beginOwn(ctx, ByDownload, note)
+}
+
+func (h *History) beginOwn(ctx context.Context, kind, note string) (done func(ctx context.Context, paths []string)) {
 	_ = h.locked(ctx, func() error { return h.record(ctx) }) // Run retries, and reports a failure
-	w := h.authors.begin(write{by: Author{Kind: ByExpiry}, note: note})
+	w := h.authors.begin(write{by: Author{Kind: kind}, note: note})
 	return func(ctx context.Context, paths []string) { h.finishWrite(ctx, w, paths) }
 }
 

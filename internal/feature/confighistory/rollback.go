@@ -80,6 +80,10 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if len(limits) > 0 {
 		r.Notes = append(r.Notes, retentiondelay.Notice(limits))
 	}
+	paths := sorted.Keys(edits[FilesSource])
+	if note := q.updaterNote(paths); note != "" {
+		r.Notes = append(r.Notes, note)
+	}
 	if q.Op == OpPlan {
 		r.Diff, r.Held = unifiedDiff(revisions), q.heldByPath()
 		return r, nil
@@ -87,10 +91,24 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if q.ID != "" && q.ID != r.Plan {
 		return Report{}, errors.New("nothing was changed, because the files have changed since the question; repeat the command")
 	}
+	if q.updater != nil {
+		done, err := q.updater.BeginRollback(ctx, paths)
+		if err != nil {
+			return Report{}, fmt.Errorf("nothing was changed: %w", err)
+		}
+		defer done()
+	}
 	if err := retentiondelay.Add(q.cfg.Home.Name(), limits); err != nil {
 		return Report{}, fmt.Errorf("nothing was changed, because the earlier retention can't be delayed: %w", err)
 	}
 	return r, q.install(ctx, &r, revisions, edits, step)
+}
+
+func (q query) updaterNote(paths []string) string {
+	if q.updater == nil {
+		return ""
+	}
+	return q.updater.RollbackNote(paths)
 }
 
 // newLimits returns the limits of retention that edits of the settings would bring.

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/feature/outage"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/ledger"
 )
@@ -46,6 +47,7 @@ func All() ledger.Declarations {
 		confighistory.Table,
 		confighistory.ContentTable,
 		mounted.Table,
+		sigmarefresh.Table,
 		alertcoverage.Table,
 		outage.Table,
 		sourcewatch.Table,

@@ -63,6 +63,7 @@ type Config struct {
 	DailyBackup DailyBackup
 
 	Heartbeat Heartbeat
+	Sigma     SigmaSource
 
 	// SSO holds the settings of single sign-on.
 	SSO SSO
@@ -276,6 +277,7 @@ func Default(home string) *Config {
 		DailyBackup:     defaultDailyBackup(),
 		SSO:             defaultSSO(),
 		Heartbeat:       defaultHeartbeat(),
+		Sigma:           defaultSigmaSource(),
 	}
 }
 

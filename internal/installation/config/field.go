@@ -208,6 +208,9 @@ func (n *node) describe() string {
 			return n.text
 		}
 	case kindText:
+		if strings.Contains(n.text, "://") {
+			return "a URL" // it may hold a secret
+		}
 		return fmt.Sprintf("%.64q", n.text)
 	}
 	return n.kind.String()

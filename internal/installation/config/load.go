@@ -106,6 +106,7 @@ func Load(o LoadOptions) (*Config, []Problem) {
 	problems = append(problems, c.finishStores()...)
 	problems = append(problems, c.finishSSO()...)
 	problems = append(problems, c.finishHeartbeat()...)
+	problems = append(problems, c.finishSigma()...)
 	problems = append(problems, apiProblems...)
 	problems = append(problems, c.unusedSettings()...)
 	return c, c.locateOverrides(problems)

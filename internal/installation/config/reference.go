@@ -56,7 +56,7 @@ func heading(section string, set map[string]string) string {
 		}
 	}
 	switch section {
-	case "backup", "bucket", "heartbeat", "sources", "sso", "vulnerabilities":
+	case "backup", "bucket", "heartbeat", "sigma", "sources", "sso", "vulnerabilities":
 		return "#" + section
 	}
 	return section

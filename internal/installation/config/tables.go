@@ -83,7 +83,7 @@ func settingFields() []field {
 	return slices.Concat(
 		general, serviceFields(), componentFields(), historyFields(), sourceFields(),
 		notificationFields(), mailFields(), indexerFields(), bucketFields(), backupFields(), heartbeatFields(),
-		ssoFields(), vulnerabilityFields(), retentionFields(), agentlessFields(), execdFields(), limitFields(),
+		sigmaFields(), ssoFields(), vulnerabilityFields(), retentionFields(), agentlessFields(), execdFields(), limitFields(),
 	)
 }
 

@@ -20,7 +20,7 @@ const (
 // The ruleset, and the files that are sent to agents.
 const (
 	RulesDir           = "etc/rules"
-	SigmaDir           = "etc/rules/sigma" // a directory for each release that "testudo ruleset import" installs
+	SigmaDir           = "etc/rules/sigma" // a directory for each release that "testudo ruleset import" or the master installs
 	DecodersDir        = "etc/decoders"
 	ListsDir           = "etc/lists"
 	DownloadedListsDir = "etc/lists/from-url"

@@ -212,7 +212,9 @@ func WithOwn(text []byte, setting, newValue string) ([]byte, error) {
 }
 
 // mastersSections maps the sections that only a master needs to their subjects.
-var mastersSections = map[string]string{"backup": "the daily backup", "heartbeat": "the heartbeat", "sso": "single sign-on"}
+var mastersSections = map[string]string{
+	"backup": "the daily backup", "heartbeat": "the heartbeat", "sigma": "the download of Sigma rules", "sso": "single sign-on",
+}
 
 // WithoutMastersSections returns the shared form of a testudo.yaml without the settings that only a
 // node that can be the master needs. A comment takes their place, so the file isn't emptied.

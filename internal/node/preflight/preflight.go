@@ -49,6 +49,7 @@ func Check(ctx context.Context, cfg *config.Config, stayRoot bool) []config.Prob
 		c.indexer()
 		c.stores()
 		c.heartbeat()
+		c.sigmaSource()
 		c.signOn()
 		c.localLogs()
 		c.httpAPI(time.Now())

@@ -47,6 +47,10 @@ func ImportSigma(ctx context.Context, dir string, o ImportOptions) (*sigmaimport
 	if err != nil {
 		return nil, err
 	}
+	if cfg.Sigma.IsUsed() && cfg.Sigma.Name == o.Name {
+		return nil, fmt.Errorf("the master keeps %s current from a URL, and would undo the import; give another --name, or remove 'sigma' from %s",
+			cfg.Sigma.Dir(), layout.Settings)
+	}
 	if !o.DryRun {
 		if err := requireMaster(ctx, dir, "the rules"); err != nil {
 			return nil, err

@@ -123,6 +123,7 @@ func authorText(by confighistory.Author) string {
 		confighistory.ByRollback: "rollback",
 		confighistory.ByMount:    "mounted file",
 		confighistory.ByExpiry:   "expiry",
+		confighistory.ByDownload: "download",
 	}[by.Kind]
 	if by.Account != "" {
 		text += " by " + printable(by.Account)

@@ -23,6 +23,7 @@ import (
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/config"
@@ -61,6 +62,8 @@ func sample(d *ledger.Declaration, n int) ledger.Records {
 		return ledger.Records{marker(n): []byte("\x01" + strings.Repeat("\x00", 12))}
 	case sourcewatch.Table:
 		return ledger.Records{marker(n): []byte(`{"agent_id":"001"}`)}
+	case sigmarefresh.Table:
+		return ledger.Records{marker(n): []byte(`{"version":1}`)}
 	case ledger.GapsTable:
 		return ledger.Records{"1/" + marker(n): []byte(`[]`)}
 	}

@@ -31,7 +31,7 @@ const (
 // the whole change at once.
 // Apply calls begin just before the exchange, and begin's result after it.
 func (u *Update) Apply(ctx context.Context, begin func(context.Context) (done func(paths ...string))) error {
-	if len(u.Added)+len(u.Changed)+len(u.Removed) == 0 {
+	if u.IsEmpty() {
 		return nil
 	}
 	if err := atomicfile.MakeDirs(u.home, layout.SigmaDir, dirMode); err != nil {
@@ -69,6 +69,10 @@ func (u *Update) Apply(ctx context.Context, begin func(context.Context) (done fu
 		deletemark.Announce(u.home, u.Dir+"/"+name)
 	}
 	done := begin(ctx)
+	if err := ctx.Err(); err != nil { // a node may no longer be the master
+		done()
+		return err
+	}
 	old, err := u.exchange(parent, staging)
 	done(u.Dir)
 	if err == nil && old != "" {

@@ -42,9 +42,10 @@ func (c Choice) counter(r *sigma.Rule, n *NotChosen) *int {
 
 // selection is the part of a release that a Choice selects.
 type selection struct {
-	files     map[string][]byte // by path in the release
-	isUsable  bool              // the files have a rule, a filter or a mapping
-	broken    []*sigma.Omission // Sigma files of which no part can be used
+	files     map[string][]byte        // by path in the release
+	outlines  map[string]sigma.Outline // of the selected Sigma files
+	isUsable  bool                     // the files have a rule, a filter or a mapping
+	broken    []*sigma.Omission        // Sigma files of which no part can be used
 	notChosen NotChosen
 	foreign   int // YAML files that aren't Sigma
 }
@@ -75,7 +76,7 @@ func (r *Release) outlines(names []string) []sigma.Outline {
 // choose selects whole files: those with a selected rule, a filter or a mapping, those with a rule
 // that a selected correlation counts, and the licences.
 func (r *Release) choose(c Choice) *selection {
-	s, names := &selection{files: map[string][]byte{}}, sorted.Keys(r.files)
+	s, names := &selection{files: map[string][]byte{}, outlines: map[string]sigma.Outline{}}, sorted.Keys(r.files)
 	outlines, byReference := r.outlines(names), map[string][]int{}
 	var pending []int
 	for i, o := range outlines {
@@ -99,6 +100,7 @@ func (r *Release) choose(c Choice) *selection {
 	for ; len(pending) > 0; pending = pending[1:] {
 		name := names[pending[0]]
 		s.files[name] = r.files[name]
+		s.outlines[name] = outlines[pending[0]]
 		for _, rule := range outlines[pending[0]].Rules {
 			for _, reference := range rule.Counted {
 				reference = strings.ToLower(reference)

@@ -8,6 +8,7 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -32,6 +33,9 @@ const (
 	maxDepth    = 16
 )
 
+// The size of a tar archive's blocks, and the place of "ustar" in a header.
+const tarBlock, tarMagicAt = 512, 257
+
 // skippedDirs hold YAML that isn't meant for use.
 var skippedDirs = []string{"deprecated", "unsupported", "tests", "regression_data"}
 
@@ -41,6 +45,17 @@ var (
 	// of them, that isn't its top folder.
 	rulesDir = lazyregexp.New(`^rules(-[a-z-]+)?$`)
 )
+
+// Refusal is the error for a release that can't be installed.
+type Refusal struct {
+	Reason string
+	Advice string // for the user of "testudo ruleset import"
+}
+
+func (r *Refusal) Error() string { return r.Reason + "; " + r.Advice }
+
+// ErrNoArchive is the error for a file of another format.
+var ErrNoArchive = errors.New("it is no directory, ZIP or tar archive; to install a single rule, copy its file to etc/rules")
 
 // Release holds the YAML files and licences of a directory or an archive.
 type Release struct {
@@ -84,6 +99,33 @@ func ReadFile(source string, file *os.File) (*Release, error) {
 	return r, nil
 }
 
+// Unpack reads a ZIP or tar archive from memory. It stops when ctx ends.
+func Unpack(ctx context.Context, archive []byte) (*Release, error) {
+	isPlainTar := len(archive) > tarBlock && bytes.HasPrefix(archive[tarMagicAt:], []byte("ustar"))
+	if isPlainTar && !bytes.HasSuffix(archive, make([]byte, 2*tarBlock)) { // it has no checksum that would show a cut
+		return nil, damaged(io.ErrUnexpectedEOF)
+	}
+	r := newRelease()
+	if err := r.readArchive(cancellable{ctx, bytes.NewReader(archive)}, int64(len(archive))); err != nil {
+		return nil, err
+	}
+	r.dropTopFolder()
+	return r, nil
+}
+
+// cancellable is a reader that fails once its context has ended.
+type cancellable struct {
+	ctx     context.Context
+	content io.ReaderAt
+}
+
+func (c cancellable) ReadAt(p []byte, offset int64) (int, error) {
+	if err := c.ctx.Err(); err != nil {
+		return 0, err
+	}
+	return c.content.ReadAt(p, offset)
+}
+
 func isHidden(element string) bool {
 	return element != "." && (element[0] == '.' || element == "__MACOSX")
 }
@@ -104,9 +146,9 @@ func (r *Release) readDir(dir fs.FS) error {
 	})
 }
 
-func (r *Release) readArchive(file *os.File, size int64) error {
-	in := bufio.NewReader(file)
-	head, _ := in.Peek(512) // a shorter file is no tar archive
+func (r *Release) readArchive(file io.ReaderAt, size int64) error {
+	in := bufio.NewReader(io.NewSectionReader(file, 0, size))
+	head, _ := in.Peek(tarBlock) // a shorter file is no tar archive
 	switch {
 	case bytes.HasPrefix(head, []byte("PK")):
 		return r.readZIP(file, size)
@@ -119,11 +161,11 @@ func (r *Release) readArchive(file *os.File, size int64) error {
 	case bytes.Contains(head, []byte("ustar")):
 		return r.readTar(in)
 	}
-	return errors.New("it is no directory, ZIP or tar archive; to install a single rule, copy its file to etc/rules")
+	return ErrNoArchive
 }
 
 func damaged(err error) error {
-	return fmt.Errorf("the archive is damaged (%w); download it again", err)
+	return &Refusal{fmt.Sprintf("the archive is damaged (%v)", err), "download it again"}
 }
 
 func (r *Release) readZIP(file io.ReaderAt, size int64) error {
@@ -169,13 +211,13 @@ func (r *Release) readTar(unpacked io.Reader) error {
 }
 
 func tooLarge(limit string) error {
-	return fmt.Errorf("it has more than %s; give a directory that holds only the rules", limit)
+	return &Refusal{"it has more than " + limit, "give a directory that holds only the rules"}
 }
 
 // add reads a member if it is a YAML file or a licence.
 func (r *Release) add(name string, mode fs.FileMode, open func() (io.ReadCloser, error)) error {
 	if name = path.Clean(name); strings.HasPrefix(name, "/") || strings.HasPrefix(name+"/", "../") {
-		return fmt.Errorf("the path %.200q leads out of the archive; get the release from its authors", name)
+		return &Refusal{fmt.Sprintf("the path %.200q leads out of the archive", name), "get the release from its authors"}
 	}
 	r.members++
 	if r.members > maxMembers {
@@ -201,7 +243,7 @@ func (r *Release) add(name string, mode fs.FileMode, open func() (io.ReadCloser,
 	case len(r.files) == maxFiles:
 		return tooLarge(fmt.Sprint(maxFiles, " YAML files"))
 	case len(elements) > maxDepth || manifest.CheckPath(name) != nil:
-		return fmt.Errorf("the path %.200q is too long or has unusual characters; unpack the release and rename the file", name)
+		return &Refusal{fmt.Sprintf("the path %.200q is too long or has unusual characters", name), "unpack the release and rename the file"}
 	}
 	content, err := open()
 	if err == nil {

@@ -36,6 +36,12 @@ func (u *Update) Report(home string, settings ruleset.Settings) (*Report, error)
 	if err != nil {
 		return nil, err
 	}
+	r, _ := u.report(home, settings, *source)
+	return r, nil
+}
+
+// report also returns the compiled rules. source has the present files.
+func (u *Update) report(home string, settings ruleset.Settings, source ruleset.Source) (*Report, *sigma.Set) {
 	r := &Report{Update: u, NotChosen: u.notChosen, Foreign: u.foreign, LeftOut: []LeftOut{}, Warnings: []string{}}
 	var files []ruleset.File
 	kindOf := settings.Kinds(home)
@@ -49,7 +55,7 @@ func (u *Update) Report(home string, settings ruleset.Settings) (*Report, error)
 	source.ReplaceSigma(home, u.Dir, files...)
 	set := source.CompileSigma()
 	for _, rule := range set.Rules {
-		if strings.HasPrefix(rule.File, u.Dir+"/") {
+		if u.owns(rule.File) {
 			r.Active++
 		}
 	}
@@ -58,7 +64,7 @@ func (u *Update) Report(home string, settings ruleset.Settings) (*Report, error)
 	}
 	for _, o := range set.LeftOut {
 		switch {
-		case !strings.HasPrefix(o.File, u.Dir+"/"):
+		case !u.owns(o.File):
 		case o.Cause == sigma.Unmapped:
 			r.LeftOut = append(r.LeftOut, LeftOut{o, o.Rule.Logsource.String()})
 		default:
@@ -71,7 +77,12 @@ func (u *Update) Report(home string, settings ruleset.Settings) (*Report, error)
 	if u.links > 0 {
 		r.Warnings = append(r.Warnings, fmt.Sprintf("Links in the source are skipped: %d. Put the files themselves in their place.", u.links))
 	}
-	return r, nil
+	return r, set
+}
+
+// owns reports whether a file of the ruleset lies in the update's directory.
+func (u *Update) owns(file string) bool {
+	return strings.HasPrefix(ruleset.HomePath(u.home.Name(), file), u.Dir+"/")
 }
 
 // maxShown is the number of logsources, or of files, that the text names for one cause.
@@ -97,14 +108,13 @@ var singular = strings.NewReplacer("rules are", "rule is", "files are", "file is
 // String returns the report for a terminal.
 func (r *Report) String() string {
 	var b strings.Builder
-	counts := fmt.Sprintf("%d added, %d changed, %d removed", len(r.Added), len(r.Changed), len(r.Removed))
 	switch {
-	case len(r.Added)+len(r.Changed)+len(r.Removed) == 0:
+	case r.IsEmpty():
 		fmt.Fprintf(&b, "%s is up to date.\n", r.Dir)
 	case r.DryRun:
-		fmt.Fprintf(&b, "Dry run. Files in %s would be: %s.\n", r.Dir, counts)
+		fmt.Fprintf(&b, "Dry run. Files in %s would be: %s.\n", r.Dir, r.Counts())
 	default:
-		fmt.Fprintf(&b, "Files in %s: %s.\n", r.Dir, counts)
+		fmt.Fprintf(&b, "Files in %s: %s.\n", r.Dir, r.Counts())
 	}
 	line := func(n int, text string) {
 		if n == 1 {

@@ -120,10 +120,10 @@ func Lines(text string) []string {
 // yamlKey matches a key of a YAML text, even in a comment. Its capture group is the key.
 var yamlKey = lazyregexp.New(`(?:^[\s-]*|^\s*#\s*|[{,]\s*)["']?([\w.-]+)["']?\s*(?::\s|:$|=)`)
 
-// urlKey matches the settings with the URLs of feeds, lists and the heartbeat. Any part of such a URL may be
-// a credential. storeURL matches the URL of an object store, which holds no credential.
+// urlKey matches the settings with the URLs of feeds, lists, Sigma rules and the heartbeat. Any part of such
+// a URL may be a credential. storeURL matches the URL of an object store, which holds no credential.
 var (
-	urlKey   = lazyregexp.New(`^(?:(?:debian|ubuntu|redhat|almalinux|windows|kev|proxy)_)?url$`)
+	urlKey   = lazyregexp.New(`^(?:(?:debian|ubuntu|redhat|almalinux|windows|kev|proxy)_)?url$|^sigma$`)
 	storeURL = lazyregexp.New(`^\s*["']?(?:s3|file)://`)
 )
 

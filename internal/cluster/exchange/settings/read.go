@@ -40,7 +40,7 @@ var credentialSettings = strings.Fields(`mail.password_file mail.ca_file mail.oa
 	integration.hook_url_file integration.api_key_file integration.header_file integration.proxy_url_file
 	integration.body_file integration.ca_file syslog_output.ca_file syslog_output.certificate syslog_output.key
 	auth.ssl_agent_ca remote.tls_client_ca bucket.ca_file backup.ca_file sso.client_secret_file sso.ca_file
-	heartbeat.url_file heartbeat.ca_file`)
+	heartbeat.url_file heartbeat.ca_file sigma.url_file`)
 
 // storeKeySettings name the files with a store's keys. Each node has its own, so that a worker's can
 // have fewer rights.

@@ -49,7 +49,7 @@ func TestPlainWorkerGetsUnnamedCredentials_ButNoClientSecret(t *testing.T) {
 		a.write("etc/second", "secret")
 		for i, more := range []string{
 			"mail:\n  password_file: etc/mail\n", sso + "etc/first\n", sso + a.path("etc/second") + "\n",
-			"heartbeat:\n  url_file: etc/first\n", "",
+			"heartbeat:\n  url_file: etc/first\n", "sigma:\n  url_file: etc/second\n", "",
 		} {
 			password := fmt.Sprint("password-", i)
 			a.write("etc/mail", password)
