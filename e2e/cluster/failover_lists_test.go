@@ -76,6 +76,5 @@ func TestFailover_CountriesAndNetworks(t *testing.T) {
 	if worker.Read("etc/lists/cities.mmdb") != database {
 		t.Error("the broken database has reached the worker")
 	}
-	waitStatus(next, "as a rollback left them")
-	publisher.wantNextRelease(c, worker)
+	publisher.wantNextRelease(c, next, worker)
 }

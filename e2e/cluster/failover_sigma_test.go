@@ -75,7 +75,11 @@ func (p *sigmaPublisher) updateAndRollBack(c e2e.Election, master, worker *apite
 }
 
 // wantNextRelease checks that the rollback still holds, and that release 3 raises alerts on the worker.
-func (p *sigmaPublisher) wantNextRelease(c e2e.Election, worker *apitest.Node) {
+func (p *sigmaPublisher) wantNextRelease(c e2e.Election, master, worker *apitest.Node) {
+	c.Wait("the new master knows of the rollback", func() bool {
+		reports, _ := ctl.New(master.Home).Why(p.t.Context(), master.Name)
+		return strings.Contains(fmt.Sprint(reports), "as a rollback left them")
+	})
 	if text, _ := os.ReadFile(filepath.Join(worker.Home, publishedFile)); !strings.Contains(string(text), "release 1") {
 		p.t.Errorf("the rollback is undone: %s", text)
 	}

@@ -30,7 +30,7 @@ const (
 
 const (
 	maxWrites = 4096
-	writeAge  = time.Minute     // an older write is forgotten
+	writeAge  = time.Minute     // a write is forgotten this long after its end, or its beginning if it has none
 	writeWait = 5 * time.Second // how long after its beginning the history waits for a write
 )
 
@@ -40,6 +40,7 @@ type write struct {
 	note     string
 	id       string // chosen by a command that writes the files itself
 	began    time.Time
+	touched  time.Time // when it began or ended; authors.mu guards it
 	finished chan struct{}
 	paths    []string
 	entry    int // the number of its entry, or 0; the history's lock guards it
@@ -54,6 +55,7 @@ type authors struct {
 
 func (a *authors) begin(w write) *write {
 	w.began, w.finished = time.Now(), make(chan struct{})
+	w.touched = w.began
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.writes = append(a.writes[max(len(a.writes)+1-maxWrites, 0):], &w)
@@ -74,6 +76,9 @@ func (a *authors) claim(id string) *write {
 }
 
 func (a *authors) finish(w *write, paths []string) {
+	a.mu.Lock()
+	w.touched = time.Now()
+	a.mu.Unlock()
 	w.paths = paths
 	close(w.finished)
 	if len(paths) == 0 {
@@ -91,7 +96,7 @@ func (a *authors) forget(w *write) {
 // the latest first.
 func (a *authors) awaitFinished(ctx context.Context) (list []*write) {
 	a.mu.Lock()
-	a.writes = slices.DeleteFunc(a.writes, func(w *write) bool { return time.Since(w.began) > writeAge })
+	a.writes = slices.DeleteFunc(a.writes, func(w *write) bool { return time.Since(w.touched) > writeAge })
 	writes := slices.Clone(a.writes)
 	a.mu.Unlock()
 	for _, w := range slices.Backward(writes) {

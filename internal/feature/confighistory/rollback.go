@@ -22,6 +22,9 @@ import (
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
 const savedPrefix = layout.DatabaseBackupDir + "/rollback-"
 
+// timePerFile extends the timeout of a rollback, because a release of Sigma rules has thousands of files.
+const timePerFile = 100 * time.Millisecond
+
 // twoStepAdvice ends the error for a rollback whose sources depend on each other.
 const twoStepAdvice = "If they need the rest of this rollback, do that first: select it with --file, such as etc/decoders and etc/rules, or ruleset and etc/ossec.conf"
 
@@ -128,7 +131,8 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 		note += "; saved in " + saved
 		r.Notes = append(r.Notes, "The held edits are saved in "+saved+".")
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // don't stop halfway if the client leaves
+	limit := time.Minute + time.Duration(len(revisions))*timePerFile
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit) // don't stop halfway if the client leaves
 	defer cancel()
 	before := q.store.latest()
 	w := q.authors.begin(write{by: Author{Kind: ByRollback, User: q.User, Account: logging.Cut(q.Account)}, note: note})

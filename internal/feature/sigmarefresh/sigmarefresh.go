@@ -199,11 +199,11 @@ func (r *Refresher) retire(ctx context.Context) {
 	_, err := r.cfg.Home.Stat(s.Dir)
 	// The store reports a failed commit, and the next round repeats it.
 	switch {
-	case errors.Is(err, fs.ErrNotExist) || s.onDisk == "" || s.isEdited():
+	case errors.Is(err, fs.ErrNotExist) || s.onDisk == "" || s.Checked.IsZero() || s.isEdited():
 		_ = r.change(ctx, func(s *state) { *s = state{} })
 	case s.Settings != "":
 		if r.change(ctx, (*state).turnOff) == nil {
-			r.cfg.Log.Info(retiredText(s.Dir) + " " + retiredRemedy)
+			r.cfg.Log.Info(retiredText(s.Dir, s.Checked))
 		}
 	}
 }

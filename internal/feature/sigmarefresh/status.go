@@ -21,8 +21,7 @@ var condStale = status.Declaration{
 }
 
 const (
-	removeDir     = "delete the directory on the master, and run 'testudo files --accept'."
-	retiredRemedy = "To remove them, " + removeDir
+	removeDir = "delete the directory on the master, and run 'testudo files --accept'."
 
 	maxProblems = 20  // that the state names
 	maxText     = 300 // characters of a path or a reason
@@ -107,29 +106,27 @@ func (r *Refresher) Status() *Status {
 	return status
 }
 
-// Explain implements health.Explainer.
+// Explain implements health.Explainer. The advice is part of the text, because "testudo status" shows
+// no remedy of a note.
 func (s *Status) Explain() health.Finding {
-	f := health.Finding{Severity: health.Note, Text: s.inUse(time.Now())}
+	text := s.inUse(time.Now())
 	switch {
 	case s.IsOff:
-		f.Text = retiredText(s.Dir) + " " + f.Text
-		f.Remedy = retiredRemedy
-		return f
+		text = retiredText(s.Dir, s.Checked)
 	case s.IsRolledBack:
-		f.Text += " They stay so until the next release, even if you change sigma.level or sigma.status."
-		f.Remedy = "To return to the present release, undo the rollback; 'testudo config history' shows it."
+		text += " They stay so until the next release, or until you undo the rollback."
 	case !s.IsEdited:
-		f.Text += s.Rules.omissions()
+		text += s.Rules.omissions()
 	}
 	if s.Error != "" {
-		f.Text += " The last check failed: " + s.Error + "."
-		f.CoveredBy = []string{condStale.Name}
+		text += " The last check failed: " + s.Error + "."
 	}
-	return f
+	return health.Finding{Severity: health.Note, Text: text}
 }
 
-func retiredText(dir string) string {
-	return "The Sigma rules in " + dir + " stay in use, but get no updates, because the settings have no sigma.url."
+func retiredText(dir string, checked time.Time) string {
+	return fmt.Sprintf("The Sigma rules in %s stay in use, but get no updates without sigma.url; last checked %s. To remove them, %s",
+		dir, timeText(checked, time.Now()), removeDir)
 }
 
 // inUse says which rules the directory has, and how old they are. s may be nil.
