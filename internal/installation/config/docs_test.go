@@ -75,9 +75,9 @@ func documentedDefaults(page string) map[string]string {
 		for row := range strings.Lines(table[2]) {
 			cells := strings.Split(row, "|")
 			list, _, _ := strings.Cut(cells[2], ";")
-			values := []string{list} // the default of a single setting may be a list
-			if strings.Contains(cells[1], ",") {
-				values = strings.Split(list, ",")
+			values := strings.Split(list, ",")
+			if strings.HasPrefix(list, " `[") { // one default that is a list
+				values = []string{list}
 			}
 			for i, name := range strings.Split(cells[1], ",") {
 				defaults[prefix+strings.Trim(name, "` ")] = strings.TrimSpace(values[min(i, len(values)-1)])
