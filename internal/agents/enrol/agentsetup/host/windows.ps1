@@ -32,9 +32,8 @@
     Enable-Audit '0CCE9235'              # User Account Management
     Enable-Audit '0CCE9237'              # Security Group Management
 
-    # Scheduled tasks, services and the clock
+    # Scheduled tasks and the clock. The System log has new services already.
     Enable-Audit '0CCE9227'              # Other Object Access Events
-    Enable-Audit '0CCE9211'              # Security System Extension
     Enable-Audit '0CCE9210'              # Security State Change
 
     # Policies and rights

@@ -484,9 +484,10 @@
     <description>Windows: a process started.</description>
   </rule>
 
+  <!-- The Sigma rules for these steps yield to the next two rules, and judge what they leave. -->
   <rule id="98724" level="12">
     <if_sid>98723</if_sid>
-    <field name="win.eventdata.commandLine" type="pcre2">(?i)vssadmin.*delete\s+shadows|shadowcopy\s+delete|wbadmin.*delete\s+catalog|recoveryenabled\s+no</field>
+    <field name="win.eventdata.commandLine" type="pcre2">(?i)^(?!.*(?:\b(?:findstr|grep|git|echo)\b|/oldest|/shadow=)).*(?:vssadmin.*delete\s+shadows|shadowcopy\s+delete|wbadmin.*delete\s+catalog|recoveryenabled\s+no)</field>
     <description>Windows: $(win.eventdata.subjectUserName) deletes shadow copies or backups.</description>
     <info>Means: Somebody deleted shadow copies or backups, as ransomware does before it encrypts.</info>
     <info>Check: Find out whether a backup program or an administrator ran the command.</info>
@@ -498,7 +499,7 @@
 
   <rule id="98725" level="12">
     <if_sid>98723</if_sid>
-    <field name="win.eventdata.commandLine" type="pcre2">(?i)sekurlsa::|lsadump::|comsvcs.*minidump|procdump.*lsass|save\s+"?hklm\\+(?:sam|security)\b</field>
+    <field name="win.eventdata.commandLine" type="pcre2">(?i)^(?!.*\b(?:findstr|grep|git|echo)\b).*(?:sekurlsa::|lsadump::|comsvcs.*minidump|procdump.*lsass|save\s+"?hklm\\+(?:sam|security)\b)</field>
     <description>Windows: $(win.eventdata.subjectUserName) dumps credentials.</description>
     <info>Means: A command copied the passwords or password hashes that Windows holds.</info>
     <info>Check: Ask the account's owner whether this was a planned test.</info>

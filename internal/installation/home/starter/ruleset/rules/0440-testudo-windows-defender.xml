@@ -1,6 +1,6 @@
 <!--
   Product: Microsoft Defender Antivirus
-  Send: an agent's event channel `Microsoft-Windows-Windows Defender/Operational`
+  Send: an agent's event channel `Microsoft-Windows-Windows Defender/Operational`; [collect it](../detect.md#collect-the-events)
   Detects: malware, blocked behaviour, protection turned off or weakened, exclusions
 -->
 <!--

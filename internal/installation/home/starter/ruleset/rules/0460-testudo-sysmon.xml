@@ -1,7 +1,7 @@
 <!--
   Product: Sysmon
-  Send: an agent's event channel `Microsoft-Windows-Sysmon/Operational`
-  Detects: nothing by itself; has parents for published rules, and the addresses of connections
+  Send: an agent's event channel `Microsoft-Windows-Sysmon/Operational`; [collect it](../detect.md#collect-the-events)
+  Detects: [an intruder's steps](../detect.md#what-the-shipped-rules-detect), with the Sigma files 0601 to 0610
 -->
 <!--
   Parents for Sysmon's events, with the ids and groups that published rules expect.

@@ -1,7 +1,7 @@
 <!--
   Product: PowerShell
-  Send: an agent's event channel `Microsoft-Windows-PowerShell/Operational`
-  Detects: nothing by itself; has parents for published rules
+  Send: an agent's event channel `Microsoft-Windows-PowerShell/Operational`; [collect it](../detect.md#collect-the-events)
+  Detects: [an intruder's steps](../detect.md#what-the-shipped-rules-detect) in script blocks, with the Sigma files 0601 to 0610
 -->
 <!--
   Parents for PowerShell's events, with the ids and groups that published rules expect.

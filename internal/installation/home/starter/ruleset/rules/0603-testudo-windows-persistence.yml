@@ -88,7 +88,7 @@ detection:
       - '\\winlogon\W* +(/v |-name )?\W?(shell|userinit)\b'
       - '\\lsa\W* +(/v |-name )?\W?(security|authentication|notification) packages'
       - '(hkcu|hkey_current_user):?\\software\\classes\\clsid\\[^;|&]*inprocserver32[^;|&]*\.dll'
-      - '(userinitmprlogonscript|\bappinit_dlls|appcertdlls|office test\\special)'
+      - '(userinitmprlogonscript|\bappinit_dlls|appcertdlls|office test\\special)[^;|&<]{0,60} (/d|-value) '
       - 'scrnsave\.exe[^;|&]*\\(users|programdata|temp)\\'
   other_hook:
     CommandLine|re|i:

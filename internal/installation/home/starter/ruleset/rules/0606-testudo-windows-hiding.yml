@@ -21,7 +21,8 @@ detection:
       - \dllhost.exe
       - \RuntimeBroker.exe
   system_folder:
-    Image|re|i: '^c:\\windows\\sys(tem32|wow64)\\[^\\]+$'
+    - Image: C:\Windows\System32\svchost.exe # the commonest process needs no pattern
+    - Image|re|i: '^c:\\windows\\sys(tem32|wow64)\\[^\\]+$'
   # Containers, updates and the setup of a new Windows have system folders of their own.
   other_system_folder:
     Image|re|i: '^(?!.*\\(users|temp)\\).*(\\windows|systemroot%?)\\(sys(tem32|wow64)|winsxs\\[^\\]+)\\[^\\]+$'
@@ -81,6 +82,7 @@ tags: [attack.t1564.001, attack.t1564.004, attack.t1036.003]
 logsource: {product: windows, category: process_creation, service: commands}
 detection:
   in_stream:
+    CommandLine|contains: ['.txt:', '.log:', '.jpg:', '.png:', '.doc:', '.docx:', '.pdf:', '.dat:', '.ini:']
     CommandLine|re|i: '(\.txt|\.log|\.jpg|\.png|\.docx?|\.pdf|\.dat|\.ini):[-\w]+\.(exe|dll|vbs|js|ps1|bat|hta)\b'
   by_attribute:
     CommandLine|contains: attrib

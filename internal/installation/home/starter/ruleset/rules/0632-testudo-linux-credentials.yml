@@ -149,9 +149,13 @@ detection:
   dump:
     - Program: [gcore, procdump]
     - {Program: gdb, CommandLine|contains: [dump memory, dump binary memory, generate-core-file, ' gcore']}
-  condition: dump
+  # What sshd or a shell reads includes the passwords that people type.
+  recorded_input:
+    Program: strace
+    CommandLine|re|all: [' -\w*p ?\d', ' -e ?(?:trace=)?(?:read|write|read,write|write,read)(?: |$)', ' -o ?/(?:tmp|var/tmp|dev/shm)/\.']
+  condition: dump or recorded_input
 advice:
-  means: Somebody copied the memory of a running program, which may hold passwords and keys.
+  means: Somebody copied the memory or the input of a running program, which may hold passwords and keys.
   check: Find out which program it was, and whether an administrator was debugging it.
   do: If not, delete the dump, and change the secrets that the program uses.
 ---
