@@ -70,6 +70,8 @@ tags:
     description: The results of CIS-CAT benchmarks.
   - name: Cluster
     description: The nodes of the cluster, addressed by name.
+  - name: Coverage
+    description: The kinds of events that agents send, and the rules that need them. Only Testudo has these operations.
   - name: Lists
     description: CDB lists, in which rules look values up.
   - name: Logtest
@@ -5048,6 +5050,165 @@ paths:
           type: local_master
           arguments: {id: acceptance_id}
 
+  /coverage:
+    get:
+      operationId: getCoverage
+      tags: [Coverage]
+      summary: Get the coverage of the agents
+      description: >-
+        Says which kinds of events the user's agents have sent in the last week, which rules can't fire
+        without the others, and which steps bring them. `offset`, `limit` and `lacks` select only the
+        list of hosts.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/fleet_group"
+        - $ref: "#/components/parameters/coverage_agent"
+        - name: lacks
+          in: query
+          description: List only the hosts on which this kind applies, but isn't covered.
+          schema: {type: string, enum: [logins, processes, scripts, file-changes, inventory, policy-scans]}
+      responses:
+        "200": {$ref: "#/components/responses/CoverageAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [1701, 1710, 2170, 3023, 4000]
+      x-calls:
+        - function: testudo.coverage.get_coverage
+          type: local_master
+          arguments: {offset, limit, group, agent, lacks}
+
+  /coverage/rules:
+    get:
+      operationId: listCoverageRules
+      tags: [Coverage]
+      summary: List the rules that need each kind of events
+      description: >-
+        Lists the rules of the master's active ruleset that can alert on a kind of events, limited to the
+        files that the user may read. With an agent, it says which of them can fire there.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - name: kind
+          in: query
+          description: Only the rules for this kind of events.
+          schema: {type: string, enum: [logins, processes, scripts, file-changes, inventory, policy-scans]}
+        - name: platform
+          in: query
+          description: Only the rules for this platform. An agent's own platform takes precedence.
+          schema: {type: string, enum: [linux, windows, macos, unix]}
+        - $ref: "#/components/parameters/coverage_agent"
+      responses:
+        "200": {$ref: "#/components/responses/CoverageRulesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read", "rules:read"]
+      x-errors: [1701, 2170, 3023, 4000]
+      x-calls:
+        - function: testudo.coverage.get_rules
+          type: local_master
+          arguments: {kind, platform, agent}
+
+  /coverage/acceptances:
+    get:
+      operationId: listAcceptedKinds
+      tags: [Coverage]
+      summary: List the accepted kinds of events
+      description: >-
+        Lists the kinds of events that groups may lack, for the groups whose agents the user may read.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/AcceptedKindsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3023, 4000]
+      x-calls:
+        - function: testudo.coverage.get_acceptances
+          type: local_master
+    put:
+      operationId: acceptKind
+      tags: [Coverage]
+      summary: Accept that a group lacks a kind of events
+      description: >-
+        Stores an acceptance in place of an earlier one for the same group and kind. The user becomes the
+        author, and needs both permissions for the group.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/coverage_group"
+        - $ref: "#/components/parameters/coverage_kind"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewAcceptedKind"}
+      responses:
+        "200": {$ref: "#/components/responses/AcceptedKindAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["group:update_config", "agent:read"]
+      x-errors: [1710, 2170, 3023, 4000]
+      x-calls:
+        - function: testudo.coverage.accept
+          type: local_master
+          arguments:
+            group:
+            kind:
+            reason: {from-body: reason}
+    delete:
+      operationId: revokeKind
+      tags: [Coverage]
+      summary: Revoke the acceptance of a kind of events
+      description: >-
+        Deletes an acceptance and returns it. This needs the same permissions as creating it.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/coverage_group"
+        - $ref: "#/components/parameters/coverage_kind"
+      responses:
+        "200": {$ref: "#/components/responses/AcceptedKindAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["group:update_config", "agent:read"]
+      x-errors: [2171, 3023, 4000]
+      x-calls:
+        - function: testudo.coverage.revoke
+          type: local_master
+          arguments: {group, kind}
+
   /sources:
     get:
       operationId: listSources
@@ -8737,6 +8898,23 @@ components:
       in: query
       description: Only entries with this gateway.
       schema: {type: string, format: alphanumeric}
+    coverage_agent:
+      name: agent
+      in: query
+      description: Only this agent, by ID or else by name.
+      schema: {type: string}
+    coverage_group:
+      name: group
+      in: query
+      description: The group of agents.
+      required: true
+      schema: {type: string, format: group_names}
+    coverage_kind:
+      name: kind
+      in: query
+      description: The kind of events.
+      required: true
+      schema: {type: string, enum: [logins, processes, scripts, file-changes, inventory, policy-scans]}
     fleet_group:
       name: group
       in: query
@@ -10713,6 +10891,50 @@ components:
                 properties:
                   data: {$ref: "#/components/schemas/Acceptance"}
 
+    CoverageAnswer:
+      description: The coverage.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/EventCoverage"}
+
+    CoverageRulesAnswer:
+      description: The rules.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/CoverageRules"}
+
+    AcceptedKindsAnswer:
+      description: The acceptances.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {type: array, items: {$ref: "#/components/schemas/AcceptedKind"}}
+
+    AcceptedKindAnswer:
+      description: The acceptance.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/AcceptedKind"}
+
     SourcesAnswer:
       description: One page of sources.
       content:
@@ -11859,6 +12081,140 @@ components:
       required: [expires]
       properties:
         expires: {type: string, description: "A time in RFC 3339, a last day as `YYYY-MM-DD` in UTC, a duration such as `7d`, or `never`."}
+
+    EventCoverage:
+      description: The coverage of some agents.
+      type: object
+      required: [agents, covered, blind, unknown, kinds, groups, unjudged, notes, acceptances, hosts, total, complete, gaps]
+      properties:
+        agents: {type: integer}
+        covered: {type: integer, description: The hosts on which every kind that applies is reported or quiet.}
+        blind: {type: integer, description: "The hosts with a kind that is missing, not seen yet, partial or unjudged."}
+        unknown: {type: integer}
+        kinds: {type: array, items: {$ref: "#/components/schemas/KindCoverage"}}
+        groups: {type: array, items: {$ref: "#/components/schemas/GroupCoverage"}}
+        unjudged:
+          description: The events that arrive while no rule can judge them.
+          type: array
+          items: {$ref: "#/components/schemas/CoverageFinding"}
+        notes: {type: array, items: {type: string}, description: Why hosts are unknown.}
+        acceptances: {type: array, items: {$ref: "#/components/schemas/AcceptedKind"}}
+        hosts:
+          description: One page of hosts. Those with the most blind kinds come first.
+          type: array
+          items: {$ref: "#/components/schemas/HostCoverage"}
+        total: {type: integer, description: The hosts on all pages.}
+        complete: {type: boolean, description: True without gaps.}
+        gaps: {type: array, items: {$ref: "#/components/schemas/CoverageGap"}}
+
+    CoverageGap:
+      description: A node whose knowledge the answer lacks.
+      type: object
+      properties:
+        node: {type: string}
+        reason: {type: string}
+
+    CoverageCounts:
+      description: The number of hosts, by state.
+      type: object
+      additionalProperties: {type: integer}
+
+    KindCoverage:
+      description: The coverage of one kind of events.
+      type: object
+      properties:
+        kind: {type: string}
+        hosts: {$ref: "#/components/schemas/CoverageCounts"}
+        rules: {type: object, additionalProperties: {type: integer}, description: "The number of rules that need the kind, by platform."}
+        findings: {type: array, items: {$ref: "#/components/schemas/CoverageFinding"}}
+
+    CoverageFinding:
+      description: A sentence about several hosts, with a step for each cause.
+      type: object
+      properties:
+        text: {type: string}
+        causes:
+          type: array
+          items:
+            type: object
+            properties:
+              text: {type: string}
+              step: {type: string}
+
+    GroupCoverage:
+      description: The coverage of one group.
+      type: object
+      properties:
+        name: {type: string}
+        agents: {type: integer}
+        covered: {type: integer, description: The hosts on which every kind that applies is reported or quiet.}
+        blind: {type: integer, description: "The hosts with a kind that is missing, not seen yet, partial or unjudged."}
+        unknown: {type: integer}
+        kinds: {type: object, additionalProperties: {$ref: "#/components/schemas/CoverageCounts"}}
+
+    HostCoverage:
+      description: The coverage of one agent.
+      type: object
+      properties:
+        id: {type: string}
+        name: {type: string}
+        platform: {type: string, description: "`linux`, `windows`, `macos` or `unix`."}
+        groups: {type: array, items: {type: string}}
+        watched_since: {type: string, format: date-time}
+        unknown: {type: string, description: Why its kinds are unknown.}
+        kinds:
+          type: array
+          items:
+            type: object
+            properties:
+              kind: {type: string}
+              state:
+                type: string
+                description: "`reported`, `quiet`, `partial`, `unjudged`, `missing`, `not-seen-yet`, `accepted`, `unknown` or `not-applicable`."
+              last_event: {type: string, format: date-time}
+              rules: {type: integer, description: The rules that need the kind on the host's platform.}
+              can_fire: {type: integer, description: Those of them whose events arrive.}
+              detail: {type: string, description: Only with the parameter `agent`.}
+              step: {type: string, description: Only with the parameter `agent`.}
+
+    CoverageRules:
+      description: The rules that need the kinds of events.
+      type: object
+      required: [rules, complete, gaps]
+      properties:
+        rules:
+          type: array
+          items:
+            type: object
+            properties:
+              id: {type: integer}
+              level: {type: integer}
+              description: {type: string}
+              file: {type: string}
+              kind: {type: string}
+              platforms: {type: array, items: {type: string}}
+              reads: {type: array, items: {type: string}, description: The types of events that it can match.}
+              can_fire: {type: boolean, description: Only for an agent whose coverage is known.}
+        complete: {type: boolean, description: True without gaps.}
+        gaps: {type: array, items: {$ref: "#/components/schemas/CoverageGap"}}
+
+    NewAcceptedKind:
+      description: Why a group can do without a kind of events.
+      type: object
+      required: [reason]
+      additionalProperties: false
+      properties:
+        reason: {type: string}
+
+    AcceptedKind:
+      description: A kind of events that a group may lack.
+      type: object
+      properties:
+        group: {type: string}
+        kind: {type: string}
+        reason: {type: string}
+        author: {type: string}
+        created: {type: string, format: date-time}
 
     LogSources:
       description: One page of sources, and the reasons why others may be missing.

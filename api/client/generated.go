@@ -28,6 +28,15 @@ type Acceptance struct {
 	Reason    string    `json:"reason,omitempty,omitzero"`
 }
 
+// AcceptedKind A kind of events that a group may lack.
+type AcceptedKind struct {
+	Author  string    `json:"author,omitempty,omitzero"`
+	Created time.Time `json:"created,omitempty,omitzero"`
+	Group   string    `json:"group,omitempty,omitzero"`
+	Kind    string    `json:"kind,omitempty,omitzero"`
+	Reason  string    `json:"reason,omitempty,omitzero"`
+}
+
 // Action Something that a policy can allow or deny.
 type Action struct {
 	Description      string         `json:"description,omitempty,omitzero"`
@@ -516,6 +525,44 @@ type ClusterStatus struct {
 	Running string `json:"running,omitempty,omitzero"`
 }
 
+// CoverageCounts The number of hosts, by state.
+type CoverageCounts map[string]int
+
+// CoverageFinding A sentence about several hosts, with a step for each cause.
+type CoverageFinding struct {
+	Causes []struct {
+		Step string `json:"step,omitempty,omitzero"`
+		Text string `json:"text,omitempty,omitzero"`
+	} `json:"causes,omitempty,omitzero"`
+	Text string `json:"text,omitempty,omitzero"`
+}
+
+// CoverageGap A node whose knowledge the answer lacks.
+type CoverageGap struct {
+	Node   string `json:"node,omitempty,omitzero"`
+	Reason string `json:"reason,omitempty,omitzero"`
+}
+
+// CoverageRules The rules that need the kinds of events.
+type CoverageRules struct {
+	// Complete True without gaps.
+	Complete bool          `json:"complete"`
+	Gaps     []CoverageGap `json:"gaps"`
+	Rules    []struct {
+		// CanFire Only for an agent whose coverage is known.
+		CanFire     bool     `json:"can_fire,omitempty,omitzero"`
+		Description string   `json:"description,omitempty,omitzero"`
+		File        string   `json:"file,omitempty,omitzero"`
+		ID          int      `json:"id,omitempty,omitzero"`
+		Kind        string   `json:"kind,omitempty,omitzero"`
+		Level       int      `json:"level,omitempty,omitzero"`
+		Platforms   []string `json:"platforms,omitempty,omitzero"`
+
+		// Reads The types of events that it can match.
+		Reads []string `json:"reads,omitempty,omitzero"`
+	} `json:"rules"`
+}
+
 // CreateGroupBody defines model for CreateGroupBody.
 type CreateGroupBody struct {
 	// GroupID The name of the group.
@@ -610,6 +657,37 @@ type Envelope struct {
 
 	// Message A summary for people.
 	Message string `json:"message,omitempty,omitzero"`
+}
+
+// EventCoverage The coverage of some agents.
+type EventCoverage struct {
+	Acceptances []AcceptedKind `json:"acceptances"`
+	Agents      int            `json:"agents"`
+
+	// Blind The hosts with a kind that is missing, not seen yet, partial or unjudged.
+	Blind int `json:"blind"`
+
+	// Complete True without gaps.
+	Complete bool `json:"complete"`
+
+	// Covered The hosts on which every kind that applies is reported or quiet.
+	Covered int             `json:"covered"`
+	Gaps    []CoverageGap   `json:"gaps"`
+	Groups  []GroupCoverage `json:"groups"`
+
+	// Hosts One page of hosts. Those with the most blind kinds come first.
+	Hosts []HostCoverage `json:"hosts"`
+	Kinds []KindCoverage `json:"kinds"`
+
+	// Notes Why hosts are unknown.
+	Notes []string `json:"notes"`
+
+	// Total The hosts on all pages.
+	Total int `json:"total"`
+
+	// Unjudged The events that arrive while no rule can judge them.
+	Unjudged []CoverageFinding `json:"unjudged"`
+	Unknown  int               `json:"unknown"`
 }
 
 // FailedItem The objects that failed with the same error.
@@ -912,6 +990,20 @@ type GroupConfig struct {
 	TotalAffectedItems int `json:"total_affected_items,omitempty,omitzero"`
 }
 
+// GroupCoverage The coverage of one group.
+type GroupCoverage struct {
+	Agents int `json:"agents,omitempty,omitzero"`
+
+	// Blind The hosts with a kind that is missing, not seen yet, partial or unjudged.
+	Blind int `json:"blind,omitempty,omitzero"`
+
+	// Covered The hosts on which every kind that applies is reported or quiet.
+	Covered int                       `json:"covered,omitempty,omitzero"`
+	Kinds   map[string]CoverageCounts `json:"kinds,omitempty,omitzero"`
+	Name    string                    `json:"name,omitempty,omitzero"`
+	Unknown int                       `json:"unknown,omitempty,omitzero"`
+}
+
 // GroupFile A file that a group's agents receive.
 type GroupFile struct {
 	Filename string `json:"filename,omitempty,omitzero"`
@@ -941,6 +1033,38 @@ type Hardware struct {
 
 	// Scan The scan that reported an item.
 	Scan Scan `json:"scan,omitempty,omitzero"`
+}
+
+// HostCoverage The coverage of one agent.
+type HostCoverage struct {
+	Groups []string `json:"groups,omitempty,omitzero"`
+	ID     string   `json:"id,omitempty,omitzero"`
+	Kinds  []struct {
+		// CanFire Those of them whose events arrive.
+		CanFire int `json:"can_fire,omitempty,omitzero"`
+
+		// Detail Only with the parameter `agent`.
+		Detail    string    `json:"detail,omitempty,omitzero"`
+		Kind      string    `json:"kind,omitempty,omitzero"`
+		LastEvent time.Time `json:"last_event,omitempty,omitzero"`
+
+		// Rules The rules that need the kind on the host's platform.
+		Rules int `json:"rules,omitempty,omitzero"`
+
+		// State `reported`, `quiet`, `partial`, `unjudged`, `missing`, `not-seen-yet`, `accepted`, `unknown` or `not-applicable`.
+		State string `json:"state,omitempty,omitzero"`
+
+		// Step Only with the parameter `agent`.
+		Step string `json:"step,omitempty,omitzero"`
+	} `json:"kinds,omitempty,omitzero"`
+	Name string `json:"name,omitempty,omitzero"`
+
+	// Platform `linux`, `windows`, `macos` or `unix`.
+	Platform string `json:"platform,omitempty,omitzero"`
+
+	// Unknown Why its kinds are unknown.
+	Unknown      string    `json:"unknown,omitempty,omitzero"`
+	WatchedSince time.Time `json:"watched_since,omitempty,omitzero"`
 }
 
 // Hotfix An installed Windows update.
@@ -1140,6 +1264,18 @@ type Interface struct {
 	Type string  `json:"type,omitempty,omitzero"`
 }
 
+// KindCoverage The coverage of one kind of events.
+type KindCoverage struct {
+	Findings []CoverageFinding `json:"findings,omitempty,omitzero"`
+
+	// Hosts The number of hosts, by state.
+	Hosts CoverageCounts `json:"hosts,omitempty,omitzero"`
+	Kind  string         `json:"kind,omitempty,omitzero"`
+
+	// Rules The number of rules that need the kind, by platform.
+	Rules map[string]int `json:"rules,omitempty,omitzero"`
+}
+
 // List A CDB list.
 type List struct {
 	Filename string `json:"filename,omitempty,omitzero"`
@@ -1326,6 +1462,11 @@ type NewAcceptance struct {
 	// Package The name of a package or of an update.
 	Package string `json:"package,omitempty,omitzero"`
 	Reason  string `json:"reason"`
+}
+
+// NewAcceptedKind Why a group can do without a kind of events.
+type NewAcceptedKind struct {
+	Reason string `json:"reason"`
 }
 
 // NewSilence The alert to silence, and how.
@@ -1922,6 +2063,29 @@ type AcceptancesAnswer struct {
 	Message string `json:"message,omitempty,omitzero"`
 }
 
+// AcceptedKindAnswer defines model for AcceptedKindAnswer.
+type AcceptedKindAnswer struct {
+	// Data A kind of events that a group may lack.
+	Data AcceptedKind `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// AcceptedKindsAnswer defines model for AcceptedKindsAnswer.
+type AcceptedKindsAnswer struct {
+	Data []AcceptedKind `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
 // AcceptedSourcesAnswer defines model for AcceptedSourcesAnswer.
 type AcceptedSourcesAnswer struct {
 	Data struct {
@@ -2215,6 +2379,30 @@ type CountersAnswer struct {
 		TotalAffectedItems int `json:"total_affected_items"`
 		TotalFailedItems   int `json:"total_failed_items"`
 	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// CoverageAnswer defines model for CoverageAnswer.
+type CoverageAnswer struct {
+	// Data The coverage of some agents.
+	Data EventCoverage `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// CoverageRulesAnswer defines model for CoverageRulesAnswer.
+type CoverageRulesAnswer struct {
+	// Data The rules that need the kinds of events.
+	Data CoverageRules `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
 	Error int `json:"error"`
@@ -4501,6 +4689,60 @@ type GetCommandReportParams struct {
 type RunCommandParams struct {
 	// The argument of the command, without its secret.
 	Request string `query:"request"`
+}
+
+// GetCoverageParams holds the query of [Client.GetCoverage].
+type GetCoverageParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// Only the agents of this group.
+	Group string `query:"group"`
+	// Only this agent, by ID or else by name.
+	Agent string `query:"agent"`
+	// List only the hosts on which this kind applies, but isn't covered.
+	Lacks string `query:"lacks"`
+}
+
+// RevokeKindParams holds the query of [Client.RevokeKind].
+type RevokeKindParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Required. The group of agents.
+	Group string `query:"group"`
+	// Required. The kind of events.
+	Kind string `query:"kind"`
+}
+
+// ListAcceptedKindsParams holds the query of [Client.ListAcceptedKinds].
+type ListAcceptedKindsParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// AcceptKindParams holds the query of [Client.AcceptKind].
+type AcceptKindParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Required. The group of agents.
+	Group string `query:"group"`
+	// Required. The kind of events.
+	Kind string `query:"kind"`
+}
+
+// ListCoverageRulesParams holds the query of [Client.ListCoverageRules].
+type ListCoverageRulesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only the rules for this kind of events.
+	Kind string `query:"kind"`
+	// Only the rules for this platform. An agent's own platform takes precedence.
+	Platform string `query:"platform"`
+	// Only this agent, by ID or else by name.
+	Agent string `query:"agent"`
 }
 
 // ListDecodersParams holds the query of [Client.ListDecoders].
@@ -7323,6 +7565,41 @@ func (c *Client) GetCommandReport(ctx context.Context, command string, params *G
 // Serves commands such as `testudo ctl drain --url`, on the master. Only Testudo has this operation. The permissions depend on the command and its request. A change that concerns the cluster's secrets needs `cluster:update_config` on all nodes, and `security:update_config`.
 func (c *Client) RunCommand(ctx context.Context, command string, params *RunCommandParams, body RunCommandBody) (*CommandAnswer, error) {
 	return call[CommandAnswer](ctx, c, request{method: "POST", path: "/commands/{command}", pathValues: []string{command}, params: params, contentType: "application/json", body: body})
+}
+
+// GetCoverage calls GET /coverage: get the coverage of the agents.
+//
+// Says which kinds of events the user's agents have sent in the last week, which rules can't fire without the others, and which steps bring them. `offset`, `limit` and `lacks` select only the list of hosts.
+func (c *Client) GetCoverage(ctx context.Context, params *GetCoverageParams) (*CoverageAnswer, error) {
+	return call[CoverageAnswer](ctx, c, request{method: "GET", path: "/coverage", params: params})
+}
+
+// RevokeKind calls DELETE /coverage/acceptances: revoke the acceptance of a kind of events.
+//
+// Deletes an acceptance and returns it. This needs the same permissions as creating it.
+func (c *Client) RevokeKind(ctx context.Context, params *RevokeKindParams) (*AcceptedKindAnswer, error) {
+	return call[AcceptedKindAnswer](ctx, c, request{method: "DELETE", path: "/coverage/acceptances", params: params})
+}
+
+// ListAcceptedKinds calls GET /coverage/acceptances: list the accepted kinds of events.
+//
+// Lists the kinds of events that groups may lack, for the groups whose agents the user may read.
+func (c *Client) ListAcceptedKinds(ctx context.Context, params *ListAcceptedKindsParams) (*AcceptedKindsAnswer, error) {
+	return call[AcceptedKindsAnswer](ctx, c, request{method: "GET", path: "/coverage/acceptances", params: params})
+}
+
+// AcceptKind calls PUT /coverage/acceptances: accept that a group lacks a kind of events.
+//
+// Stores an acceptance in place of an earlier one for the same group and kind. The user becomes the author, and needs both permissions for the group.
+func (c *Client) AcceptKind(ctx context.Context, params *AcceptKindParams, body NewAcceptedKind) (*AcceptedKindAnswer, error) {
+	return call[AcceptedKindAnswer](ctx, c, request{method: "PUT", path: "/coverage/acceptances", params: params, contentType: "application/json", body: body})
+}
+
+// ListCoverageRules calls GET /coverage/rules: list the rules that need each kind of events.
+//
+// Lists the rules of the master's active ruleset that can alert on a kind of events, limited to the files that the user may read. With an agent, it says which of them can fire there.
+func (c *Client) ListCoverageRules(ctx context.Context, params *ListCoverageRulesParams) (*CoverageRulesAnswer, error) {
+	return call[CoverageRulesAnswer](ctx, c, request{method: "GET", path: "/coverage/rules", params: params})
 }
 
 // ListDecoders calls GET /decoders: list decoders.

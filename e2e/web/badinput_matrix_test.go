@@ -14,7 +14,7 @@ import (
 // excused maps operations to the error that they may return even for a valid request.
 var excused = map[string]errcode.Code{
 	"triageAlerts": errcode.InvalidAct,
-	"acceptSource": errcode.UnknownSource, "revokeAcceptance": errcode.UnknownAcceptance,
+	"acceptSource": errcode.UnknownSource, "revokeAcceptance": errcode.UnknownAcceptance, "revokeKind": errcode.NotAccepted,
 	"addSilence": errcode.InvalidSilence, "setSilenceExpiry": errcode.UnknownSilence, "removeSilence": errcode.UnknownSilence,
 	"putFileText": errcode.FileChanged, "deleteFileText": errcode.FileChanged,
 	"listUpdates": errcode.NoScanner, "listCVEs": errcode.NoScanner, "listExposure": errcode.NoScanner, "listFindings": errcode.NoScanner,

@@ -154,6 +154,8 @@ var examples = map[string]string{
 
 	"getCommandReport command": "t_status", "runCommand command": "t_export",
 	"acceptSource source":           "gate1",
+	"coverage group":                "group1",
+	"coverage kind":                 "scripts",
 	"remove_after":                  "365d",
 	"acceptance_id":                 "abcdefghij",
 	"runActiveResponse agents_list": "001",
@@ -178,6 +180,7 @@ const policyBody = `{"name":"NEW","policy":{"actions":["agent:read"],"resources"
 
 // exampleBodies holds a valid body for each operation that takes one, except for ossec.conf.
 var exampleBodies = map[string]string{
+	"acceptKind":           `{"reason":"TEXT"}`,
 	"runCommand":           `{"secret":""}`,
 	"triageAlerts":         `{"action":"note","tickets":["t1.AAAA"],"text":"NEW"}`,
 	"acceptFindings":       `{"cve":"CVE-2024-3094","reason":"NEW","expires":"9000-01-01T00:00:00Z"}`,

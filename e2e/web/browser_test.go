@@ -75,6 +75,7 @@ func everyView(b *tab) {
 		{"agent", "/page/agents/001", "web-01 is active"},
 		{"groups", "/page/groups", "database"},
 		{"sources", "/page/sources", "Sources"},
+		{"coverage", "/page/coverage", "Coverage"},
 		{"rules", "/page/rules", "local_rules.xml"},
 		{"nodes", "/page/nodes", "worker1"},
 		{"node", "/page/nodes/worker1", "worker1"},

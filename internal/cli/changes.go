@@ -33,6 +33,8 @@ var changes = map[string]change{
 	"alerts reopen":      routine("Reopen alerts"),
 	"alerts note":        routine("Comment on alerts"),
 	"sources accept":     routine("Accept source"),
+	"coverage accept":    routine("Accept missing events"),
+	"coverage revoke":    routine("Revoke acceptance of missing events"),
 
 	"agents add":     routine("Add agent"),
 	"agents remove":  routine("Remove agents"),
@@ -99,6 +101,7 @@ var unrecorded = []string{
 	"alerts list", "alerts top", "alerts count", "alerts show", "alerts follow",
 	"alerts gaps list", "alerts verify", "alerts test", "alerts resend",
 	"alerts inbox", "alerts history", "silences list", "report",
+	"coverage show", "coverage rules", "coverage accepted",
 	"agents list", "agents show", "agents setup", "agents data", "agents key", "groups list",
 	"vulnerabilities summary", "vulnerabilities show", "vulnerabilities cves", "vulnerabilities agents", "vulnerabilities list",
 	"vulnerabilities accepted", "vulnerabilities feeds", "fleet packages", "fleet ports", "fleet systems", "fleet checks",

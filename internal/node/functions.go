@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
@@ -20,6 +21,7 @@ import (
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -39,6 +41,8 @@ type apiFunctions struct {
 	bucket    *alertsearch.Bucket      // likewise, from the bucket
 	catalogue *alertcoverage.Catalogue // describes this node's files of alerts to the master
 	executor  dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
+
+	coverage atomic.Pointer[coveragewatch.Master] // nil on a worker
 
 	// view samples this node's state for the web UI. A node without the HTTP API
 	// needs it too, because other nodes query it. viewOf adapts it to a role.
@@ -65,7 +69,7 @@ func newFunctions(
 ) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
-	agents, changes := agentFunctions(b, db, state)
+	agents, changes := agentFunctions(b, db, state, s.forgetGroup(b))
 	s.agents = agents
 	s.analyser = state.analyser
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
@@ -105,15 +109,25 @@ func newFunctions(
 	return s
 }
 
+// forgetGroup returns a function that keeps a new group from inheriting anything of an earlier one with its name.
+func (s *apiFunctions) forgetGroup(b *base) func(ctx context.Context, name string) {
+	return func(ctx context.Context, name string) {
+		b.removed.ForgetGroup(ctx, name)
+		if master := s.coverage.Load(); master != nil {
+			master.ForgetGroup(ctx, name)
+		}
+	}
+}
+
 // agentFunctions returns the API functions for agents and groups: first those that
 // read, then those that make changes.
-func agentFunctions(b *base, db *database, state nodeState) (*agentapi.API, *agentapi.Changes) {
+func agentFunctions(b *base, db *database, state nodeState, groupCreated func(context.Context, string)) (*agentapi.API, *agentapi.Changes) {
 	read, change := db.read, db.change
 	read.Home, read.Release = b.home, b.releases.presented
 	read.IsCatchingUp = state.isCatchingUp
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
 	change.Keys = b.keys
-	change.GroupCreated = b.removed.ForgetGroup
+	change.GroupCreated = groupCreated
 	return change.Reader, agentapi.NewChanges(change)
 }
 

@@ -69,6 +69,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterInbox,
 	(*roleRunner).masterPruning,
 	(*roleRunner).masterSources,
+	(*roleRunner).masterCoverage,
 
 	// The cluster.
 	(*roleRunner).masterHealth,

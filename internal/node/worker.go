@@ -63,6 +63,7 @@ var workerParts = []partBuilder{
 	(*roleRunner).workerInbox,
 	(*roleRunner).workerPruning,
 	(*roleRunner).workerSources,
+	(*roleRunner).workerCoverage,
 
 	// The cluster.
 	(*roleRunner).workerHealth,

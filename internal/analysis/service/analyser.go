@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/coverage/eventtype"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/pattern/pcre"
@@ -202,6 +203,7 @@ func (a *analyser) analyseEvent(ctx context.Context, message string) {
 		if !toRules {
 			a.service.output.CountConsumed(e.Kind)
 			a.service.noteCuts(e, message)
+			r.eventType = eventtype.Of(e)
 			a.counter.count(e, len(message), r.outcome)
 			return
 		}
@@ -239,7 +241,8 @@ func (w *worker) count(r *result) {
 	if r.event.Cut != 0 {
 		w.service.noteCuts(r.event, r.message)
 	}
-	w.countSource(r.event, r.from, r.verdict.Rule, len(r.findings) > 0)
+	r.eventType = eventtype.Of(r.event)
+	w.countSource(r)
 	w.counter.count(r.event, len(r.message), r.outcome)
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/coverage/eventtype"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/engine"
 )
@@ -39,6 +40,9 @@ func (c *counts) add(more *counts) {
 type agentCounts struct {
 	counts
 	since int64 // Unix time of the agent's first counted event
+
+	second int64         // Unix time of its last event
+	types  eventtype.Set // of its events in that second
 }
 
 // maxCounted is the maximum number of agents for which one worker keeps separate
@@ -51,12 +55,15 @@ type counter struct {
 	total  counts
 	agents map[string]*agentCounts
 
+	arrivals *eventtype.Table
+
 	undecoded [componentCount]uint64 // module messages that are malformed or couldn't be stored, per component
 }
 
 // outcome records how an event was handled, for the counters.
 type outcome struct {
 	from                      component
+	eventType                 eventtype.Type
 	failed                    bool // a module's message is malformed or couldn't be stored
 	processed                 bool
 	archived, writtenFirewall bool
@@ -84,6 +91,9 @@ func (c *counter) count(e *event.Event, size int, o outcome) {
 		c.agents[strings.Clone(e.AgentID)] = agent
 	}
 	agent.note(o)
+	if o.eventType != eventtype.None && !o.failed {
+		c.noteArrival(agent, e, o.eventType)
+	}
 }
 
 func (c *counter) undecodedFrom(from component) uint64 {

@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 
+	"testudo/internal/analysis/coverage/rulemap"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
 )
@@ -25,11 +26,16 @@ func (s *Service) followRules(ctx context.Context) error {
 	}
 }
 
+func (s *Service) setRules(rules *ruleset.Ruleset) {
+	s.ruleMap.Store(rulemap.New(rules, s.settings.Load().LogAlertLevel))
+	s.rules.Store(rules)
+}
+
 // use switches to a ruleset. Workers pick it up before their next batch.
 func (s *Service) use(rules *ruleset.Ruleset) {
 	s.engine.Use(rules)
 	s.sources.NoteNewRules()
-	s.rules.Store(rules)
+	s.setRules(rules)
 	for _, w := range s.workers {
 		if w.busy.TryLock() { // update idle workers now, so that the old ruleset can be freed
 			w.updateRules()

@@ -24,6 +24,7 @@ import (
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/output"
+	"testudo/internal/analysis/coverage/rulemap"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/analysis/module"
@@ -128,6 +129,7 @@ type Service struct {
 	log       *slog.Logger
 	loader    *loader
 	rules     atomic.Pointer[ruleset.Ruleset]
+	ruleMap   atomic.Pointer[rulemap.Map]
 	settings  atomic.Pointer[config.Analysis] // Config.Settings, until Use replaces them
 	host      string                          // host name of this machine, including any domain
 	shortHost string
@@ -139,6 +141,7 @@ type Service struct {
 	workers   []*worker
 	jobs      sync.Pool // pool of *job
 	sources   *source.Table
+	arrivals  arrivalState
 	zones     zoneState
 	cluster   clusterCounter
 	limit     *limiter
@@ -209,10 +212,11 @@ func New(c Config) (*Service, error) {
 	for i := range n {
 		s.workers = append(s.workers, &worker{
 			service: s, index: i, limit: min(max(1, options.Queues.Event/n), maxBatch),
-			counter: counter{agents: make(map[string]*agentCounts)},
+			counter: counter{agents: make(map[string]*agentCounts), arrivals: &s.arrivals.table},
 		})
 	}
 	s.sources = source.NewTable(c.NodeName, n)
+	s.loadArrivals()
 	s.tried = make(chan struct{})
 	s.markTried = sync.OnceFunc(func() { close(s.tried) })
 	s.resumed = make(chan struct{})
@@ -275,7 +279,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	if rules == nil {
 		return nil
 	}
-	s.rules.Store(rules)
+	s.setRules(rules)
 	if !s.waitForFiles(running, rules) {
 		return nil
 	}
@@ -328,6 +332,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	workers.Wait()
 	others.Wait()
 	s.saveChangedZones()
+	s.saveArrivals()
 	close(failed)
 	for failure := range failed {
 		err = errors.Join(err, failure)
@@ -339,7 +344,7 @@ func (s *Service) Run(ctx context.Context) (err error) {
 func (s *Service) tasks() []func(context.Context) error {
 	tasks := []func(context.Context) error{
 		s.output.Run, s.serveControl, s.writeStates, s.watch, s.watchMemory, s.watchOutput, s.watchFloods,
-		s.watchProgress, s.compactMemory, s.followRules,
+		s.watchProgress, s.compactMemory, s.followRules, s.keepArrivals,
 	}
 	if s.c.Database != nil {
 		tasks = append(tasks, s.forgetAgents)

@@ -15,8 +15,9 @@ func (s *Service) Sources() (table *source.Table, isBehind bool) {
 
 // countSource counts a log line for its source. The reports of Wazuh's and Testudo's own components
 // have no source.
-func (w *worker) countSource(e *event.Event, from component, rule *event.Rule, hasSigmaMatch bool) {
-	switch from {
+func (w *worker) countSource(r *result) {
+	e := r.event
+	switch r.from {
 	case fromAgent, fromMonitor, fromRemote, fromRootcheck, fromSCA, fromSyscheck, fromSyscollector,
 		fromUpgrade, fromDBSync, fromHostInfo, fromCISCAT, fromVulnerability:
 		if e.Kind != event.HTTPKind { // a sender may have a component's name
@@ -26,9 +27,15 @@ func (w *worker) countSource(e *event.Event, from component, rule *event.Rule, h
 	if e.IsOwn() {
 		return
 	}
-	grade := source.Understood
-	if !hasSigmaMatch {
-		grade = source.GradeOf(e, rule)
+	w.service.sources.Shard(w.index).Count(e, w.grade(r))
+}
+
+func (w *worker) grade(r *result) source.Grade {
+	switch {
+	case len(r.findings) > 0:
+		return source.Understood
+	case r.alerts == 0 && w.service.ruleMap.Load().Ignores(r.eventType):
+		return source.Unknown
 	}
-	w.service.sources.Shard(w.index).Count(e, grade)
+	return source.GradeOf(r.event, r.verdict.Rule)
 }

@@ -3419,6 +3419,108 @@ var operations = []*Operation{
 		Actions: []string{"agent:modify_group", "vulnerability:read", "syscollector:read"},
 	},
 	{
+		ID:     "getCoverage",
+		Method: "GET",
+		Path:   "/coverage",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "group", In: "query", Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "agent", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "lacks", In: "query", Schema: Schema{Type: "string", Enum: []string{"logins", "processes", "scripts", "file-changes", "inventory", "policy-scans"}}},
+		},
+		Calls: []Call{
+			{Module: "testudo.coverage", Function: "get_coverage", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "offset", From: "offset"},
+				{Name: "limit", From: "limit"},
+				{Name: "group", From: "group"},
+				{Name: "agent", From: "agent"},
+				{Name: "lacks", From: "lacks"},
+			}},
+		},
+		Actions: []string{"agent:read"},
+	},
+	{
+		ID:     "listCoverageRules",
+		Method: "GET",
+		Path:   "/coverage/rules",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "kind", In: "query", Schema: Schema{Type: "string", Enum: []string{"logins", "processes", "scripts", "file-changes", "inventory", "policy-scans"}}},
+			{Name: "platform", In: "query", Schema: Schema{Type: "string", Enum: []string{"linux", "windows", "macos", "unix"}}},
+			{Name: "agent", In: "query", Schema: Schema{Type: "string"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.coverage", Function: "get_rules", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "kind", From: "kind"},
+				{Name: "platform", From: "platform"},
+				{Name: "agent", From: "agent"},
+			}},
+		},
+		Actions: []string{"agent:read", "rules:read"},
+	},
+	{
+		ID:     "listAcceptedKinds",
+		Method: "GET",
+		Path:   "/coverage/acceptances",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.coverage", Function: "get_acceptances", RequestType: "local_master", PermissionsSent: true},
+		},
+		Actions: []string{"agent:read"},
+	},
+	{
+		ID:     "acceptKind",
+		Method: "PUT",
+		Path:   "/coverage/acceptances",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "group", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "kind", In: "query", Required: true, Schema: Schema{Type: "string", Enum: []string{"logins", "processes", "scripts", "file-changes", "inventory", "policy-scans"}}},
+		},
+		Body: &Body{Required: true, ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
+			{Name: "reason", Required: true, Schema: Schema{Type: "string"}},
+		}}},
+		Calls: []Call{
+			{Module: "testudo.coverage", Function: "accept", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "group", From: "group"},
+				{Name: "kind", From: "kind"},
+				{Name: "reason", FromBody: "reason"},
+			}},
+		},
+		Actions: []string{"group:update_config", "agent:read"},
+	},
+	{
+		ID:     "revokeKind",
+		Method: "DELETE",
+		Path:   "/coverage/acceptances",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "group", In: "query", Required: true, Schema: Schema{Type: "string", Format: "group_names"}},
+			{Name: "kind", In: "query", Required: true, Schema: Schema{Type: "string", Enum: []string{"logins", "processes", "scripts", "file-changes", "inventory", "policy-scans"}}},
+		},
+		Calls: []Call{
+			{Module: "testudo.coverage", Function: "revoke", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "group", From: "group"},
+				{Name: "kind", From: "kind"},
+			}},
+		},
+		Actions: []string{"group:update_config", "agent:read"},
+	},
+	{
 		ID:     "listSources",
 		Method: "GET",
 		Path:   "/sources",

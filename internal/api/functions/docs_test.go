@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/testkit/docpage"
@@ -76,6 +77,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		alertsearch.Functions{},
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
+		new(coveragewatch.Master),
 		new(inbox.Store),
 		fleetapi.New(fleetapi.Config{}),
 		editapi.New(editapi.Config{}),

@@ -24,6 +24,7 @@ var sections = []struct {
 	{link{"Fleet", "/page/fleet"}, readsFleet},
 	{link{"Groups", "/page/groups"}, readsGroups},
 	{link{"Sources", "/page/sources"}, readsAgents},
+	{link{"Coverage", "/page/coverage"}, readsAgents},
 	{link{"Rules", "/page/rules"}, readsRuleFiles},
 	{link{"Nodes", "/page/nodes"}, readsNodes},
 	{link{"Report", "/page/report"}, readsAgents},

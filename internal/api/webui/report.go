@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/analysis/coverage"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/searchapi"
@@ -126,6 +127,10 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 			var answer struct{ Data source.List }
 			err := get(ctx, "/sources", url.Values{"match": {match}, "limit": {"100000"}}, &answer) // more than the master watches
 			return answer.Data, err
+		},
+		Coverage: func(ctx context.Context, q coverage.Query) (*coverage.Report, error) {
+			var answer struct{ Data coverage.Report }
+			return &answer.Data, get(ctx, "/coverage", coverageQuery(q), &answer)
 		},
 		Agents: func(ctx context.Context, q string, limit int) ([]report.Agent, error) {
 			var answer affected[report.Agent]

@@ -57,6 +57,10 @@ func (h *Handler) views() []view {
 
 		{pattern: "GET /page/sources", section: "Sources", serve: h.sources},
 		{pattern: "POST /page/sources/{id}/accept", section: "Sources", serve: h.acceptSource},
+		{pattern: "GET /page/coverage", section: "Coverage", serve: h.coverage},
+		{pattern: "GET /page/coverage/rules", section: "Coverage", serve: h.coverageRules},
+		{pattern: "POST /page/coverage/accept", section: "Coverage", serve: h.acceptKind},
+		{pattern: "POST /page/coverage/revoke", section: "Coverage", serve: h.revokeKind},
 
 		{pattern: "GET /page/silence/{node}/{position}", section: "Alerts", serve: h.silence},
 		{pattern: "POST /page/silence/{node}/{position}", section: "Alerts", maxForm: maxForm, serve: h.silence},

@@ -106,6 +106,7 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 		History:  node.InboxHistory,
 		Fleet:    node.Fleet,
 		Sources:  node.Sources,
+		Coverage: node.Coverage,
 		Agents:   listAgents,
 		Groups:   listGroups,
 		Explain:  func(err error) string { return node.Advise(err).Error() },

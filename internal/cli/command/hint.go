@@ -40,6 +40,7 @@ var verbatimVerbs = []string{
 	"logtest", "replay", "api call", "agents data", "agents show", "config diff", "report", "sources list", "sources accept",
 	"alerts list", "alerts top", "alerts show", "alerts follow", "alerts inbox", "alerts history",
 	"alerts take", "alerts release", "alerts close", "alerts reopen", "alerts note",
+	"coverage show", "coverage rules", "coverage accept", "coverage accepted", "coverage revoke",
 }
 
 // CompleteHints wraps e.Out and e.Err so that commands suggested in messages get the

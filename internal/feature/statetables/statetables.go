@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/confighistory"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/feature/healthalert"
 	"testudo/internal/feature/ingesttoken"
@@ -49,6 +50,8 @@ func All() ledger.Declarations {
 		alertcoverage.Table,
 		outage.Table,
 		sourcewatch.Table,
+		coveragewatch.Table,
+		coveragewatch.AcceptedTable,
 		healthalert.Table,
 		healthalert.OwnTable,
 		agentdrops.Table,

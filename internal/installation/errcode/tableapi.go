@@ -157,6 +157,9 @@ var apiCodes = map[Code]definition{
 	InvalidAcceptance: {ClassBadRequest, "The acceptance is invalid", "Name a CVE or a package, and give a reason and an expiry in the future."},
 	UnknownAcceptance: {ClassBadRequest, "The acceptance doesn't exist", "Take the ID from the list of acceptances."},
 	InvalidQuestion:   {ClassBadRequest, "The question about the fleet is invalid", "Correct or remove the argument that the message names."},
+
+	InvalidCoverage: {ClassBadRequest, "The request about coverage is invalid", "Correct the argument that the message names."},
+	NotAccepted:     {ClassBadRequest, "This kind of events isn't accepted for the group", "'testudo coverage accepted' lists the acceptances."},
 	NoScanner: {
 		ClassBadRequest, "Scanning for vulnerabilities is off",
 		"Set vulnerabilities.enabled to true in the master's etc/testudo.yaml and run 'testudo reload', or import a feed with 'testudo vulnerabilities import FILE'.",

@@ -90,6 +90,7 @@ const (
 	RetentionWaits    = "queue/db/testudo-grace.json"         // limits of retention that wait for a day
 	TrustedTime       = "queue/db/testudo-clock.json"         // when the node last ran, and the jumps of its clock
 	LogZones          = "queue/db/testudo-zones.json"         // the learned time zones of logs
+	Arrivals          = "queue/db/testudo-arrivals.json"      // when each agent has last sent each type of events
 	DiskProbe         = ".testudo-probe"                      // in one directory of each file system; shows whether writes return
 	Reserve           = "queue/testudo-reserve"               // disk space that the node frees when another program has filled the disk
 	LogPositions      = "queue/db/testudo-localfile.json"     // how far this machine's log files have been read

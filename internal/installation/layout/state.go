@@ -70,6 +70,7 @@ var rows = []Row{
 	{CoverageSnapshot, Archived, ToNode},
 	{InboxRestore, LeftOut, ToNode},
 	{LogZones, LeftOut, ToNode},
+	{Arrivals, LeftOut, ToNode},
 	{LastRestore, LeftOut, ToNode},
 	{Uptime, Archived, ToNode},      // a restore takes it back only for a move
 	{TrustedTime, Archived, ToNode}, // a restored node mustn't trust its new machine's date at once

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/analysis/coverage"
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
@@ -29,7 +30,7 @@ func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args
 	}
 	text, err := r.send(ctx, c.API, op)
 	module := op.Calls[0].Module
-	if err != nil || module == fleetapi.Module || module == inbox.Module {
+	if err != nil || module == fleetapi.Module || module == inbox.Module || module == coverage.Module {
 		return ctl.Outcome{Body: text}, err
 	}
 	return decodeOutcome(op, text)

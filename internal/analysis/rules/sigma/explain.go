@@ -16,6 +16,8 @@ type inquiry struct {
 	matched bool
 	reasons []string
 
+	visit func(*group) // if set, it takes the place of all this; see Matcher.Possible
+
 	wanted []field              // see Set.Values
 	values []event.DynamicField // values of the matching record
 }
@@ -70,6 +72,10 @@ func (m *Matcher) Logsources(e *event.Event) map[Logsource]int {
 
 // look evaluates the rule on the current record, if it is in g.
 func (q *inquiry) look(m *Matcher, g *group) {
+	if q.visit != nil {
+		q.visit(g)
+		return
+	}
 	if q.rule == nil {
 		q.groups[g.rules[0].Logsource] = len(g.rules)
 		return

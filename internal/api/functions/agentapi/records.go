@@ -25,6 +25,9 @@ type Range struct {
 	Limit int        // the most agents; 0 for no limit
 }
 
+// groupsColumn selects the names of an agent's groups, separated by commas.
+const groupsColumn = "(SELECT group_concat(g.name) FROM belongs JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id)"
+
 // Records returns the agents of a range, including the manager, by id. It doesn't check permissions.
 func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 	if a.cfg.Database == nil {
@@ -42,8 +45,7 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 		where = "id IN (SELECT id FROM agent WHERE " + where + " ORDER BY id LIMIT ?)"
 		args = append(args, int64(of.Limit))
 	}
-	const columns = "id, name, node_name, connection_status, last_keepalive, " +
-		"(SELECT group_concat(g.name) FROM belongs JOIN `group` g ON g.id = id_group WHERE id_agent = agent.id), ifnull(version, '')"
+	const columns = "id, name, node_name, connection_status, last_keepalive, " + groupsColumn + ", ifnull(version, '')"
 	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 7}
 	var records []Record
 	isEphemeral := a.ephemeralTest()

@@ -21,6 +21,7 @@ import (
 	"testudo/internal/api/functions/moduleapi"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
 	"testudo/internal/testkit/sample"
@@ -43,6 +44,7 @@ func allFunctions() map[string]dapi.Function {
 		auth.New(auth.Config{}),
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
+		new(coveragewatch.Master),
 		(*inbox.Store)(nil),
 		fleetapi.New(fleetapi.Config{}),
 	}}) {

@@ -76,6 +76,8 @@ var changes = map[string]audit.Change{
 	"revokeAcceptance":     routine("Revoke acceptance"),
 	"runVulnerabilityScan": routine("Start vulnerability scan"),
 	"acceptSource":         routine("Accept source"),
+	"acceptKind":           routine("Accept missing events"),
+	"revokeKind":           routine("Revoke acceptance of missing events"),
 	triageAlerts:           routine("Triage alerts"), // see triageChanges
 
 	"logOut":               routine("Log out everywhere"),

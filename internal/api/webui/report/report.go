@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/coverage"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
@@ -33,6 +34,8 @@ type Cluster struct {
 	Alerts  func(context.Context, searchapi.Request) (*searchapi.Answer, error)
 	History func(context.Context, inbox.HistoryQuery) (*inbox.History, error)
 	Sources func(ctx context.Context, match string) (source.List, error)
+	// Coverage returns the kinds of events that the agents send.
+	Coverage func(context.Context, coverage.Query) (*coverage.Report, error)
 	// Agents returns the AgentFields of the first agents, by ID, that match the API's parameter q.
 	Agents func(ctx context.Context, q string, limit int) ([]Agent, error)
 	// Groups returns the groups that the user may read.
@@ -109,6 +112,8 @@ type Report struct {
 	Checks  Facts[fleetapi.Check]
 	Silent  Table[source.Item]
 	Absent  Table[Agent]
+
+	Coverage Coverage // of the last week
 }
 
 // Lack is a failure or a gap, with the sections that have it.
@@ -140,6 +145,7 @@ func (r *Report) Lacks() (lacks []Lack) {
 		add("What to patch", r.Updates.Limits)
 	}
 	add("Failing checks", r.Checks.Limits)
+	add("Coverage", r.Coverage.Limits)
 	add("Silent sources", r.Silent.Limits)
 	add("Silent sources", r.Silences.Limits)
 	add("Outages and lost events", r.Losses.Limits)
@@ -179,6 +185,7 @@ func Collect(ctx context.Context, cluster Cluster, scope Scope) (*Report, error)
 	c.addIncidents(ctx)
 	c.Updates = askFleet(ctx, c, fleetapi.Updates, "vulnerability:read")
 	c.Checks = askFleet(ctx, c, fleetapi.Checks, "sca:read")
+	c.addCoverage(ctx)
 	c.addSilentSources(ctx)
 	return c.Report, ctx.Err()
 }

@@ -1,0 +1,53 @@
+package agentapi
+
+import (
+	"context"
+	"strings"
+
+	"testudo/internal/api/call/query"
+	"testudo/internal/installation/agent"
+)
+
+// Host describes an agent and its operating system.
+type Host struct {
+	ID agent.ID
+	Presence
+	Groups       []string
+	HasConnected bool
+	Added        int64  // Unix time of its enrolment
+	Platform     string // such as "ubuntu" or "windows"; "" if it is unknown
+	IsLinux      bool
+}
+
+// Hosts returns all agents but the manager, by id. It doesn't check permissions.
+func (a *API) Hosts(ctx context.Context) ([]Host, error) {
+	if a.cfg.Database == nil {
+		return nil, errNoDatabase
+	}
+	if err := a.checkCaughtUp(); err != nil {
+		return nil, err
+	}
+	const columns = "id, name, node_name, connection_status, last_keepalive, " + groupsColumn +
+		", connection_status <> 'never_connected', date_add, ifnull(os_platform, ''), ifnull(os_uname LIKE 'Linux%', 0)"
+	var hosts []Host
+	isEphemeral := a.ephemeralTest()
+	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 10}, func(r Row) error {
+		h := Host{
+			ID:           agent.ID(r.Int64(0)),
+			Presence:     readPresence(r, isEphemeral),
+			HasConnected: r.Int64(6) != 0,
+			Added:        r.Int64(7),
+			Platform:     string(r.AppendText(nil, 8)),
+			IsLinux:      r.Int64(9) != 0,
+		}
+		if !r.Null(5) {
+			h.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
+		}
+		hosts = append(hosts, h)
+		return nil
+	})
+	return hosts, dbError(err)
+}
+
+// GroupNames returns the names of all groups. It doesn't check permissions.
+func (a *API) GroupNames() ([]string, error) { return a.groupList() }
