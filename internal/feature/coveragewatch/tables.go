@@ -20,7 +20,7 @@ var Table = &ledger.Declaration{
 	OnRestore:    ledger.GoBack,
 	IfLost:       "For a week, coverage calls the kinds of events that it lacks \"not seen yet\".",
 	IfUnreadable: ledger.SetAside,
-	Check:        check[record],
+	Check:        checkRecord[record],
 	IsLarge:      true,
 }
 
@@ -33,7 +33,7 @@ var AcceptedTable = &ledger.Declaration{
 	IfLost:          "Newer acceptances of missing kinds of events are gone, and revoked ones come back; 'testudo coverage accepted' lists them.",
 	IfUnreadable:    ledger.AwaitRepair,
 	WhileUnreadable: "Coverage shows accepted kinds of events as missing.",
-	Check:           check[storedAcceptance],
+	Check:           checkRecord[storedAcceptance],
 }
 
 type storedAcceptance struct {
@@ -41,7 +41,7 @@ type storedAcceptance struct {
 	coverage.Acceptance
 }
 
-func check[T any](key string, value []byte) error {
+func checkRecord[T any](key string, value []byte) error {
 	var head struct{ Version int }
 	if err := json.Unmarshal(value, &head); err != nil {
 		return err
