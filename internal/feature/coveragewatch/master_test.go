@@ -59,7 +59,8 @@ func loadRules(t testing.TB, copies int) *rulemap.Map {
 	}
 	home := t.TempDir()
 	for name, content := range map[string]string{
-		"decoders/a.xml": `<decoder name="sshd"><program_name>sshd</program_name></decoder>`,
+		"decoders/a.xml": `<decoder name="sshd"><program_name>sshd</program_name></decoder>` +
+			`<decoder name="a"><prematch>^a</prematch></decoder>`,
 		"rules/a.xml": `<group name="a,"><rule id="1" level="5"><category>syslog</category><decoded_as>sshd</decoded_as>` +
 			`<description>a</description></rule></group>`,
 		"rules/b.yml": text.String(),
