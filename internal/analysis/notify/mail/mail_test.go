@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
@@ -41,7 +42,7 @@ func settings(server string) *config.Mail {
 
 func send(t *testing.T, c *config.Mail, alerts ...*forward.Alert) error {
 	t.Helper()
-	destinations, err := Destinations(c, t.TempDir())
+	destinations, err := Destinations(c, t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +120,7 @@ func TestDestinations(t *testing.T) {
 		{To: []string{"ops@example.com"}, Format: config.MailNoGroup, AlertFilter: config.AlertFilter{Level: 12, Location: "web-01"}},
 		{To: []string{"ops@example.com"}, Format: config.MailSMS, AlertFilter: config.AlertFilter{Level: 10, RuleIDs: []int{5712}}},
 	}
-	destinations, err := Destinations(c, "")
+	destinations, err := Destinations(c, "", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +241,7 @@ func TestSMTP_LocalUsersAndTheAnswer(t *testing.T) {
 	s.start(t)
 	c := settings(s.address)
 	c.From, c.To = "node", []string{"root", "jörg@example.com"}
-	destinations, err := Destinations(c, "")
+	destinations, err := Destinations(c, "", nil)
 	check.Must(t, err)
 	for _, d := range destinations {
 		check.Must(t, d.Send(t.Context(), []*forward.Alert{alert(t, 7, "ö", `"full_log":"ö"`)}))
@@ -347,5 +348,24 @@ func TestWriteNotification_Place(t *testing.T) {
 		if !strings.Contains(b.String(), "\r\nSrc Location: PE / Cusco\r\nPortion") {
 			t.Errorf("got %s", &b)
 		}
+	}
+}
+
+func TestSend_Advice(t *testing.T) {
+	s := new(server)
+	s.start(t)
+	advise := func(c event.Citation) (event.Advice, string) {
+		return event.Advice{Means: fmt.Sprint(c.RuleID, " ", c.Description), Do: "Ring."}, ""
+	}
+	destinations, err := Destinations(settings(s.address), t.TempDir(), advise)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := destinations[0].Send(t.Context(), []*forward.Alert{alert(t, 10, "High.", `"full_log":"one"`)}); err != nil {
+		t.Fatal(err)
+	}
+	_, messages := s.received()
+	if len(messages) != 1 || !strings.Contains(messages[0], "\nWhat it means: 5712 High.\nWhat to do: Ring.\nPortion of the log") {
+		t.Errorf("got %q", messages)
 	}
 }
