@@ -236,6 +236,7 @@ func (x *assessor) detail(h *assessed, v *verdict, state State) string {
 	if v.reason == fewTypes {
 		text += " They are " + enumerate(v.lacking.Names(), maxNamed) + "."
 	}
+	text += sharedNote(v.shared, v.kind)
 	if state != Accepted {
 		return text
 	}

@@ -22,12 +22,14 @@ type batch struct {
 // cause collects the hosts of one Cause.
 type cause struct {
 	reason
+	kind     eventtype.Kind
 	platform eventtype.Platform
 	system   string
 
 	hosts        int
 	groups       []string // that all of them are in
 	fewest, most int      // rules that can't fire on one of them
+	shared       int      // the most of them that also read the kind's sibling
 	recent       int      // the hosts that have been watched for less than a week
 	since        int64    // the latest start among those
 }
@@ -41,13 +43,16 @@ func (b *batch) add(h *assessed, v *verdict, state State) {
 	i := slices.IndexFunc(b.causes, func(c *cause) bool { return c.reason == v.reason && c.platform == h.Platform && c.system == h.System })
 	if i < 0 {
 		i = len(b.causes)
-		b.causes = append(b.causes, &cause{reason: v.reason, platform: h.Platform, system: h.System, groups: slices.Clone(h.groups), fewest: v.lost()})
+		b.causes = append(b.causes, &cause{
+			reason: v.reason, kind: v.kind, platform: h.Platform, system: h.System, groups: slices.Clone(h.groups), fewest: v.lost(),
+		})
 	}
 	c := b.causes[i]
 	c.hosts++
 	c.groups = slices.DeleteFunc(c.groups, func(group string) bool { return !slices.Contains(h.groups, group) })
 	c.fewest = min(c.fewest, v.lost())
 	c.most = max(c.most, v.lost())
+	c.shared = max(c.shared, v.shared)
 	if state == NotSeenYet {
 		c.recent++
 		c.since = max(c.since, h.Since)
@@ -120,7 +125,7 @@ func (c *cause) text() string {
 	case c.most > 0:
 		text += ", " + count(c.most, "rule")
 	}
-	text += ": " + c.detail
+	text += ": " + c.detail + sharedNote(c.shared, c.kind)
 	since := timeOf(c.since).Format(time.DateTime) + " UTC"
 	switch {
 	case c.recent == 0:

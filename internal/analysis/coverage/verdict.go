@@ -1,6 +1,9 @@
 package coverage
 
 import (
+	"fmt"
+	"slices"
+
 	"testudo/internal/analysis/coverage/eventtype"
 	"testudo/internal/analysis/coverage/rulemap"
 )
@@ -19,6 +22,7 @@ type verdict struct {
 	reason  reason
 	rules   []rulemap.Rule
 	canFire int
+	shared  int           // those of the other rules that also read the kind's sibling
 	lacking eventtype.Set // the types that the other rules need
 }
 
@@ -45,15 +49,12 @@ func (s situation) seen() eventtype.Set {
 	return s.sent
 }
 
+// siblings pairs the kinds that share rules: a rule for commands reads both processes and scripts.
+var siblings = map[eventtype.Kind]eventtype.Kind{eventtype.Processes: eventtype.Scripts, eventtype.Scripts: eventtype.Processes}
+
 func judge(s situation, rules *rulemap.Map) *verdict {
 	v := &verdict{situation: s, rules: rules.Rules(s.kind, s.platform)}
-	for i := range v.rules {
-		if r := &v.rules[i]; r.CanFire(s.seen()) {
-			v.canFire++
-		} else {
-			v.lacking |= r.Types() &^ s.seen()
-		}
-	}
+	v.countRules(rules.Rules(siblings[s.kind], s.platform))
 	members := s.kind.On(s.platform)
 	whole := s.seen() & members.Whole
 	switch {
@@ -72,6 +73,28 @@ func judge(s situation, rules *rulemap.Map) *verdict {
 	}
 	v.reason = v.explain()
 	return v
+}
+
+func (v *verdict) countRules(ofSibling []rulemap.Rule) {
+	for i := range v.rules {
+		r := &v.rules[i]
+		if r.CanFire(v.seen()) {
+			v.canFire++
+			continue
+		}
+		v.lacking |= r.Types() &^ v.seen()
+		if _, isShared := slices.BinarySearchFunc(ofSibling, r.Index, func(r rulemap.Rule, index int) int { return r.Index - index }); isShared {
+			v.shared++
+		}
+	}
+}
+
+// sharedNote returns a sentence about rules that may still fire through another kind, or "".
+func sharedNote(rules int, kind eventtype.Kind) string {
+	if rules == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" %d of the rules can still fire on %s, where those arrive.", rules, siblings[kind].Noun())
 }
 
 func (v *verdict) lost() int { return len(v.rules) - v.canFire }

@@ -57,13 +57,17 @@ func loadRules(t testing.TB, copies int) *rulemap.Map {
 			fmt.Fprintf(&text, "detection: {s: {%s: a%d}, condition: s}\n---\n", r[2], i)
 		}
 	}
+	return mapRules(t, text.String())
+}
+
+func mapRules(t testing.TB, sigmaRules string) *rulemap.Map {
 	home := t.TempDir()
 	for name, content := range map[string]string{
 		"decoders/a.xml": `<decoder name="sshd"><program_name>sshd</program_name></decoder>` +
 			`<decoder name="a"><prematch>^a</prematch></decoder>`,
 		"rules/a.xml": `<group name="a,"><rule id="1" level="5"><category>syslog</category><decoded_as>sshd</decoded_as>` +
 			`<description>a</description></rule></group>`,
-		"rules/b.yml": text.String(),
+		"rules/b.yml": sigmaRules,
 	} {
 		path := filepath.Join(home, "ruleset", name)
 		check.Must(t, os.MkdirAll(filepath.Dir(path), 0o750))
@@ -191,6 +195,14 @@ func TestSentences(t *testing.T) {
 	if r.Total != 140 || len(r.Hosts) != 5 || r.Blind != 200 {
 		t.Errorf("%d of %d hosts are listed, and %d are blind", len(r.Hosts), r.Total, r.Blind)
 	}
+}
+
+func TestRulesForBothProcessesAndScriptsAreNamed(t *testing.T) {
+	f := newFleet(t, mapRules(t, "title: a\nlevel: high\nlogsource: {product: windows, category: process_creation, service: commands}\n"+
+		"detection: {s: {CommandLine: a}, condition: s}\n"))
+	f.add("windows", eventtype.ScriptBlock)
+	f.expect(1, eventtype.Scripts, "reported 1/1")
+	f.expect(1, eventtype.Processes, "not-seen-yet 0/1 Neither Sysmon's events nor event 4688 arrive. 1 of the rules can still fire on scripts")
 }
 
 func TestAWeek(t *testing.T) {

@@ -49,7 +49,7 @@ type Map struct {
 	ignored eventtype.Set
 }
 
-// Rules returns the rules that need a kind of events on a platform. Don't modify them.
+// Rules returns the rules that need a kind of events on a platform, by Index. Don't modify them.
 func (m *Map) Rules(k eventtype.Kind, p eventtype.Platform) []Rule {
 	if m == nil {
 		return nil

@@ -47,6 +47,7 @@ var sigmaRules = detection("image", "product: windows, category: process_creatio
 	detection("task", "product: windows, service: security", "{EventID: 4698}") +
 	detection("block", "product: windows, category: ps_script", "{ScriptBlockText: a}") +
 	detection("shell", "product: linux, category: process_creation", "{CommandLine: a}") +
+	detection("write", "product: linux, category: file_write", "{TargetFilename: a}") +
 	detection("word", "product: linux", "[anything]") +
 	"title: both\nlevel: high\ncorrelation: {type: temporal, rules: [command, registry], group-by: [Computer], timespan: 1m, generate: true}\n"
 
@@ -97,8 +98,9 @@ func TestRulesThatCanFire(t *testing.T) {
 		{eventtype.Processes, eventtype.Windows, eventtype.SetOf(eventtype.ProcessCreation), "command image"},
 		{eventtype.Processes, eventtype.Windows, eventtype.SetOf(eventtype.BareProcessCreation), "image"},
 		{eventtype.Processes, eventtype.Windows, eventtype.SetOf(eventtype.Sysmon(13), eventtype.Sysmon(22)), "dns registry"},
-		{eventtype.Processes, eventtype.Linux, everything, "shell watch"},
-		{eventtype.Processes, eventtype.Linux, eventtype.SetOf(eventtype.AuditSyscall), "watch"},
+		{eventtype.Processes, eventtype.Linux, everything, "shell watch write"},
+		{eventtype.Processes, eventtype.Linux, eventtype.SetOf(eventtype.AuditExecve), "shell watch write"},
+		{eventtype.Processes, eventtype.Linux, eventtype.SetOf(eventtype.AuditSyscall), "watch write"},
 		{eventtype.Processes, eventtype.MacOS, everything, ""},
 		{eventtype.Scripts, eventtype.Windows, everything, "block"},
 		{eventtype.Scripts, eventtype.Linux, everything, ""},

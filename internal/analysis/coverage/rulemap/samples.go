@@ -63,7 +63,6 @@ func auditSamples() []sample {
 			"euid=1 suid=1 fsuid=1 egid=1 sgid=1 fsgid=1 tty=pts0 ses=1"
 		program   = ` comm="a" exe="/a"`
 		key       = ` subj=a key="a"`
-		arguments = `EXECVE argc=8 a0="a" a1="a" a2="a" a3="a" a4="a" a5="a" a6="a" a7="a"`
 		directory = `CWD cwd="/"`
 		file      = `PATH item=0 name="/a" inode=1 dev=00:00 mode=0100644 ouid=0 ogid=0 rdev=00:00 nametype=`
 		title     = `PROCTITLE proctitle="a"`
@@ -76,12 +75,19 @@ func auditSamples() []sample {
 	sysmon := func(id string) string {
 		return syslogLine("sysmon", "<Event><System><EventID>"+id+"</EventID></System><EventData>"+process+"</EventData></Event>")
 	}
-	return []sample{
-		{
+	execve := func(name, arguments string) sample {
+		run := fmt.Sprintf(`%s comm=%q exe="/bin/%[2]s"%s`, call, name, key)
+		command := fmt.Sprintf("EXECVE argc=%d a0=%q %s", strings.Count(arguments, "=")+1, name, arguments)
+		return sample{
 			of:      eventtype.AuditExecve,
-			message: auditLine(named+"execve", arguments, directory, file+"NORMAL", title),
+			message: auditLine(run, command, directory, file+"NORMAL", title),
 			control: auditLine(call+key, directory, file+"NORMAL"),
-		},
+		}
+	}
+	return []sample{
+		execve("a", `a1="a" a2="a" a3="a" a4="a" a5="a" a6="a" a7="a"`),
+		execve("sh", `a1="-c" a2="/bin/a b"`), // it implies a process with a parent
+		execve("cp", `a1="/a" a2="/b"`),       // it implies a write
 		{of: eventtype.AuditSyscall, message: auditLine(named+"openat", directory, file+"PARENT", file+"CREATE", title), control: other},
 		{of: eventtype.AuditSyscall, message: auditLine(named+"connect", address, title), control: other},
 		{of: eventtype.AuditLogin, message: auditLine("USER_LOGIN" + login), control: auditLine("SAMPLE" + login)},
