@@ -22,10 +22,12 @@ const (
 	sysmonFormat
 	auditRecordFormat
 	auditEventFormat
+	processFormat
+	writeFormat
 	formatCount
 )
 
-var formatNames = [formatCount]string{"windows", "json", "log", "sysmon-linux", "auditd", "auditd-event"}
+var formatNames = [formatCount]string{"windows", "json", "log", "sysmon-linux", "auditd", "auditd-event", "linux-process", "linux-write"}
 
 // read offers the records of the current event to the sources, both with and without its envelope.
 func (m *Matcher) read() {
@@ -44,9 +46,10 @@ func (m *Matcher) read() {
 
 func (m *Matcher) readEvent() {
 	e := m.event
+	m.implied, m.silenced = 0, m.silenced[:0]
 	if e.Windows != nil {
 		if m.wants(windowsFormat) {
-			m.readWindows(e.Windows.Values())
+			m.readWindows(e.Windows.Values(m.isWanted))
 		}
 		return
 	}
@@ -70,6 +73,7 @@ func (m *Matcher) readEvent() {
 		m.readSysmon()
 	}
 	m.readAudit()
+	m.readCommand()
 }
 
 func (m *Matcher) readWindows(values []event.DynamicField) {
@@ -82,7 +86,7 @@ func (m *Matcher) readWindows(values []event.DynamicField) {
 		} else {
 			m.add(v.Name, v.Value)
 		}
-		if isSysmon && v.Name == "Message" { // it only repeats the values
+		if !m.set.hasKeywords || isSysmon && v.Name == "Message" { // Sysmon's message only repeats the values
 			continue
 		}
 		m.joinedValues = append(m.joinedValues, v.Value...)
@@ -195,14 +199,7 @@ var accepting = []string{"allow", "built", "pass", "permit"}
 func (m *Matcher) readLog() {
 	e := m.event
 	m.put(keywordsField, e.Line())
-	for field := range event.FieldCount {
-		if value, ok := e.Static.Get(field); ok {
-			m.add(field.Name(), value)
-		}
-	}
-	for _, f := range e.Dynamic {
-		m.add(f.Name, f.Value)
-	}
+	m.addDecoded()
 	if action, ok := e.Static.Get(event.Action); ok && e.Static.Has(event.DstIP) {
 		m.add("firewall.action", action)
 		if slices.ContainsFunc(accepting, func(word string) bool { return fold.HasPrefix(action, word) }) {
@@ -215,6 +212,19 @@ func (m *Matcher) readLog() {
 		m.readSquid()
 	}
 	m.offer(logFormat)
+}
+
+// addDecoded adds the fields that the decoders have found.
+func (m *Matcher) addDecoded() {
+	e := m.event
+	for field := range event.FieldCount {
+		if value, ok := e.Static.Get(field); ok {
+			m.add(field.Name(), value)
+		}
+	}
+	for _, f := range e.Dynamic {
+		m.add(f.Name, f.Value)
+	}
 }
 
 // readAccess reads an access log's line: HOST IDENT USER [TIME] "REQUEST" STATUS BYTES "REFERRER" "AGENT".
@@ -298,6 +308,7 @@ func (m *Matcher) readURL(url string) {
 
 // readSysmon reads the XML that Sysmon for Linux writes to syslog.
 func (m *Matcher) readSysmon() {
+	var p process
 	for tag := range strings.SplitSeq(m.event.Log, "<") {
 		name, value, _ := strings.Cut(tag, ">")
 		if quoted, isData := strings.CutPrefix(name, `Data Name="`); isData {
@@ -308,6 +319,9 @@ func (m *Matcher) readSysmon() {
 		value = html.UnescapeString(value)
 		m.add(name, value)
 		m.put(keywordsField, value)
+		p.takeSysmon(name, value)
 	}
+	m.addKnown("Program", programName(p.image))
 	m.offer(sysmonFormat)
+	m.followReported(&p)
 }

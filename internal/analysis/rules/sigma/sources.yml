@@ -99,6 +99,11 @@ sources:
       IntegrityLevel: MandatoryLabel
       LogonId: SubjectLogonId
       User: SubjectUserName
+  # With this service, a rule for processes also sees PowerShell's script blocks as command lines.
+  - logsource: {product: windows, category: process_creation, service: commands}
+    format: windows
+    when: {EventID: 4104, _channel: *powershell}
+    fields: {CommandLine: ScriptBlockText}
   - logsource: {category: antivirus}
     format: windows
     when: {EventID: [1006, 1007, 1008, 1009, 1010, 1011, 1012, 1015, 1017, 1018, 1019, 1115, 1116, 1117], _channel: *defender}
@@ -122,7 +127,9 @@ sources:
   - {logsource: {product: linux, category: network_connection}, format: auditd-event, when: {Initiated: true, laddr|exists: true}, fields: *process}
   - {logsource: {product: linux, category: process_creation}, format: sysmon-linux, when: {EventID: 1}}
   - {logsource: {product: linux, category: network_connection}, format: sysmon-linux, when: {EventID: 3}}
-  - {logsource: {product: linux, category: file_event}, format: sysmon-linux, when: {EventID: 11}}
+  - {logsource: [{product: linux, category: file_event}, {product: linux, category: file_write}], format: sysmon-linux, when: {EventID: 11}}
+  - {logsource: {product: linux, category: process_creation}, format: linux-process}
+  - {logsource: {product: linux, category: file_write}, format: linux-write}
   - {logsource: {product: linux}, format: auditd-event}
   - {logsource: {product: linux}, format: log, when: [_program|exists: true, _location|endswith: _history]}
   - {logsource: {product: linux, service: syslog}, format: log, when: {_program|exists: true}}
