@@ -92,24 +92,7 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 		}
 	}
 
-	limited := worker.Client()
-	limited.Login(apitest.User, apitest.UserPassword)
-	own := string(limited.Must(http.MethodGet, "/coverage", "").Body) + string(limited.Must(http.MethodGet, "/coverage/acceptances", "").Body)
-	for _, other := range []string{"secret", `"lab"`, `"default"`, keyOf(2).Name, keyOf(3).Name, "Sysmon"} {
-		if strings.Contains(own, other) || !strings.Contains(own, keyOf(1).Name) {
-			t.Errorf("the reader of one group sees %s, or not the own agent: %s", other, own)
-		}
-	}
-	for _, a := range []apitest.Answer{
-		limited.Do(http.MethodGet, "/coverage?group=lab", ""),
-		limited.Do(http.MethodGet, "/coverage/rules", ""),
-		limited.Do(http.MethodPut, "/coverage/acceptances?group=web&kind=scripts", `{"reason":"none"}`),
-		limited.Do(http.MethodDelete, "/coverage/acceptances?group=lab&kind=processes", ""),
-	} {
-		if a.Status != http.StatusForbidden {
-			t.Errorf("the reader of one group gets %d: %s", a.Status, a.Body)
-		}
-	}
+	checkCoverageOfOneGroup(t, worker)
 
 	first.Stop()
 	gap := "[{" + first.Name + " it isn't connected}]"
@@ -128,5 +111,28 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 	admin.Must(http.MethodPost, "/groups", `{"group_id":"lab"}`)
 	if r, err := remote.Coverage(t.Context(), coverage.Query{}); err != nil || len(r.Acceptances) > 0 {
 		t.Errorf("a new group inherits an acceptance: %+v, %v", r, err)
+	}
+}
+
+// checkCoverageOfOneGroup checks what the reader of the group web may see and do.
+func checkCoverageOfOneGroup(t *testing.T, worker *apitest.Node) {
+	t.Helper()
+	limited := worker.Client()
+	limited.Login(apitest.User, apitest.UserPassword)
+	own := string(limited.Must(http.MethodGet, "/coverage", "").Body) + string(limited.Must(http.MethodGet, "/coverage/acceptances", "").Body)
+	for _, other := range []string{"secret", `"lab"`, `"default"`, keyOf(2).Name, keyOf(3).Name, "Sysmon"} {
+		if strings.Contains(own, other) || !strings.Contains(own, keyOf(1).Name) {
+			t.Errorf("the reader of one group sees %s, or not the own agent: %s", other, own)
+		}
+	}
+	for _, a := range []apitest.Answer{
+		limited.Do(http.MethodGet, "/coverage?group=lab", ""),
+		limited.Do(http.MethodGet, "/coverage/rules", ""),
+		limited.Do(http.MethodPut, "/coverage/acceptances?group=web&kind=scripts", `{"reason":"none"}`),
+		limited.Do(http.MethodDelete, "/coverage/acceptances?group=lab&kind=processes", ""),
+	} {
+		if a.Status != http.StatusForbidden {
+			t.Errorf("the reader of one group gets %d: %s", a.Status, a.Body)
+		}
 	}
 }
