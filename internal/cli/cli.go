@@ -59,7 +59,7 @@ type root struct {
 	Vulnerabilities fleetcmd.Vulnerabilities `cmd:"" group:"Daily use" help:"Show what to upgrade first, and accept findings."`
 	Fleet           fleetcmd.Fleet           `cmd:"" group:"Daily use" help:"Show the packages, ports, systems and failed checks of all agents."`
 	Sources         statuscmd.Sources        `cmd:"" group:"Daily use" help:"Show where logs come from, and which aren't understood."`
-	Coverage        coveragecmd.Coverage     `cmd:"" group:"Daily use" help:"Show what each host doesn't report, and which rules can't fire there."`
+	Coverage        coveragecmd.Coverage     `cmd:"" group:"Daily use" help:"Show which events each host lacks, and which rules can't fire."`
 	Report          alertcmd.Report          `cmd:"" group:"Daily use" help:"Write a printable report on a period, as one HTML file."`
 	Logtest         rulecmd.Logtest          `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
 	Ruleset         rulecmd.Ruleset          `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`

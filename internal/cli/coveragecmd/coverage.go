@@ -17,7 +17,7 @@ import (
 
 // Coverage groups the subcommands of "testudo coverage".
 type Coverage struct {
-	Show     showCmd     `cmd:"" default:"withargs" help:"Show which kinds of events have arrived in the last week, and the steps that bring the others."`
+	Show     showCmd     `cmd:"" default:"withargs" help:"Show which kinds of events have arrived in the last week."`
 	Rules    rulesCmd    `cmd:"" help:"List the rules that need each kind of events."`
 	Accept   acceptCmd   `cmd:"" help:"Accept that the agents of a group lack a kind of events."`
 	Accepted acceptedCmd `cmd:"" help:"List the accepted kinds."`

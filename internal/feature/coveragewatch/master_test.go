@@ -254,6 +254,12 @@ func TestANewHolderOfAnIDInheritsNothing(t *testing.T) {
 		f.add("debian", eventtype.UnixLogin)
 		f.add("debian", eventtype.UnixLogin)
 		f.wait(1)
+		f.hosts[0].Added++ // as the next master may date the same agent
+		f.restart()
+		f.expect(1, eventtype.Logins, "reported")
+
+		f.send(2, eventtype.UnixLogin)
+		time.Sleep(time.Second)
 		f.hosts[0].Name = "other"
 		f.hosts[1].Added = time.Now().Unix()
 		f.expect(1, eventtype.Logins, "not-seen-yet")

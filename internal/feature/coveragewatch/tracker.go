@@ -40,6 +40,12 @@ func (r *record) isWorthSaving(saved *record) bool {
 	return false
 }
 
+// predates reports whether the record ends before a later enrolment. Another date alone proves no new agent:
+// each node dates a key that has no date by itself, so the dates differ after a failover.
+func (r *record) predates(enrolled int64) bool {
+	return enrolled != r.Added && enrolled >= max(r.Watched, r.Times.Last(r.Times.Set()))
+}
+
 // watch notes an agent's last contact with a node that keeps a table. started is the start of the master.
 func (r *record) watch(h *agentapi.Host, now, started int64) {
 	contact := h.KeepAlive.Unix()
@@ -105,7 +111,7 @@ func (t *tracker) update(s *survey) {
 func (t *tracker) recordOf(h *agentapi.Host, now int64) *record {
 	r := t.records[h.ID]
 	name := agent.HashName(h.Name)
-	if r == nil || r.Name != name || r.Added != h.Added {
+	if r == nil || r.Name != name || r.predates(h.Added) {
 		return &record{Version: version, Name: name, Added: h.Added}
 	}
 	if r.Watched > now+eventtype.Slack { // the clock has been set back, so the latest times are lost
