@@ -70,6 +70,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterInbox,
 	(*roleRunner).masterPruning,
 	(*roleRunner).masterSources,
+	(*roleRunner).masterCoverage,
 
 	// The cluster.
 	(*roleRunner).masterHealth,
