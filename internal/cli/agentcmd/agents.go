@@ -16,7 +16,7 @@ type Agents struct {
 	List    agentsListCmd   `cmd:"" default:"withargs" help:"List the agents with their states, nodes and groups."`
 	Show    agentShowCmd    `cmd:"" help:"Show an agent's state, groups and system, and what it has reported."`
 	Restart agentRestartCmd `cmd:"" help:"Restart agents."`
-	Setup   agentSetupCmd   `cmd:"" help:"Print the commands that install and connect an agent, and turn on its host's logs."`
+	Setup   agentSetupCmd   `cmd:"" help:"Print the commands that set up an agent and its host's logs."`
 	Groups  agentGroupsCmd  `cmd:"" help:"Show or change the groups of an agent."`
 	Data    agentDataCmd    `cmd:"" help:"Show the files, inventory and policy results of an agent."`
 	keyVerbs

@@ -21,8 +21,8 @@ type system struct {
 // source is a log that the rules need.
 type source struct{ name, location, query string }
 
-// scriptEvents selects modules' commands and script blocks. The rest of the channel is chatter about each start.
-const scriptEvents = "Event/System[EventID=4103 or EventID=4104]"
+// scriptEvents selects the script blocks. No shipped rule reads the rest of the channel.
+const scriptEvents = "Event/System[EventID=4104]"
 
 var systems = []system{
 	{name: "Windows", filter: "^Microsoft", prefix: "microsoft windows", format: "eventchannel", logs: []source{

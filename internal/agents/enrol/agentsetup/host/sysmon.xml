@@ -97,7 +97,7 @@
       </FileCreate>
     </RuleGroup>
 
-    <!-- 12 to 14: the registry -->
+    <!-- 13: the registry -->
     <RuleGroup groupRelation="or">
       <RegistryEvent onmatch="include">
         <!-- Values that start programs -->
@@ -125,8 +125,8 @@
     </RuleGroup>
     <RuleGroup groupRelation="or">
       <RegistryEvent onmatch="exclude">
-        <!-- Programs "create" a key each time they open it. -->
-        <EventType condition="is">CreateKey</EventType>
+        <!-- The rules read only values that are set. Programs "create" a key each time they open it. -->
+        <EventType condition="is not">SetValue</EventType>
       </RegistryEvent>
     </RuleGroup>
 
