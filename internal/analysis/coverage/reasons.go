@@ -52,7 +52,7 @@ var (
 		hostStep,
 	}
 	noAuditLog      = reason{"The audit log doesn't arrive.", bothSteps}
-	onlySudoAndCron = reason{"The audit log doesn't arrive, so the rules see only the commands of sudo and cron.", bothSteps}
+	onlySudoAndCron = reason{"The audit log doesn't arrive. These rules can fire only on the commands of sudo and cron.", bothSteps}
 	noExecve        = reason{"The audit log arrives without execve records.", "auditd needs a rule for execve. " + hostStep}
 	noCollector     = reason{
 		"Testudo reads no log of processes on this system.",

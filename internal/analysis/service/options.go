@@ -33,7 +33,7 @@ func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 			return err
 		}
 	}
-	s.settings.Store(a)
+	s.setSettings(a)
 	s.c.Labels = labels
 	return nil
 }

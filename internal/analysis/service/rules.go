@@ -27,8 +27,20 @@ func (s *Service) followRules(ctx context.Context) error {
 }
 
 func (s *Service) setRules(rules *ruleset.Ruleset) {
+	s.mapping.Lock()
+	defer s.mapping.Unlock()
 	s.ruleMap.Store(rulemap.New(rules, s.settings.Load().LogAlertLevel))
 	s.rules.Store(rules)
+}
+
+// setSettings also maps the rules again if others raise alerts now.
+func (s *Service) setSettings(a *config.Analysis) {
+	s.mapping.Lock()
+	defer s.mapping.Unlock()
+	before := s.settings.Swap(a)
+	if rules := s.rules.Load(); rules != nil && before.LogAlertLevel != a.LogAlertLevel {
+		s.ruleMap.Store(rulemap.New(rules, a.LogAlertLevel))
+	}
 }
 
 // use switches to a ruleset. Workers pick it up before their next batch.

@@ -130,6 +130,7 @@ type Service struct {
 	loader    *loader
 	rules     atomic.Pointer[ruleset.Ruleset]
 	ruleMap   atomic.Pointer[rulemap.Map]
+	mapping   sync.Mutex                      // held while ruleMap is renewed
 	settings  atomic.Pointer[config.Analysis] // Config.Settings, until Use replaces them
 	host      string                          // host name of this machine, including any domain
 	shortHost string

@@ -1,9 +1,11 @@
 package coveragewatch
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
+	"time"
 
 	"testudo/internal/analysis/coverage"
 	"testudo/internal/analysis/coverage/eventtype"
@@ -85,16 +87,31 @@ func (m *Master) ForgetGroup(ctx context.Context, name string) {
 	m.warn(ctx, err)
 }
 
+// grace is how long a group's directory may be away, as after an accident, before its acceptances end.
+const grace = 24 * time.Hour
+
+// forgetRemovedGroups deletes the acceptances of the groups that have been absent for longer than grace.
 func (m *Master) forgetRemovedGroups(ctx context.Context) error {
 	m.accepting.Lock()
 	defer m.accepting.Unlock()
-	if all, err := m.loadAcceptances(ctx); len(all) == 0 {
+	all, err := m.loadAcceptances(ctx)
+	if len(all) == 0 {
 		return err
 	}
 	groups, err := m.Agents.GroupNames()
 	if err != nil {
 		return err
 	}
-	_, err = m.forget(ctx, func(a coverage.Acceptance) bool { return !slices.Contains(groups, a.Group) })
+	absent := map[string]time.Time{}
+	for _, a := range all {
+		if !slices.Contains(groups, a.Group) {
+			absent[a.Group] = cmp.Or(m.absent[a.Group], time.Now())
+		}
+	}
+	m.absent = absent
+	_, err = m.forget(ctx, func(a coverage.Acceptance) bool {
+		since, isAbsent := absent[a.Group]
+		return isAbsent && time.Since(since) > grace
+	})
 	return err
 }

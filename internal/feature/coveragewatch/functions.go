@@ -101,7 +101,7 @@ func (m *Master) facts(ctx context.Context, p rbac.Permissions, group, word stri
 	if err != nil {
 		return coverage.Facts{}, err
 	}
-	f, err := m.round(ctx)
+	f, err := m.current(ctx)
 	if err != nil {
 		return coverage.Facts{}, err
 	}

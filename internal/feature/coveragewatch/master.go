@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -44,13 +45,17 @@ type Agents interface {
 // Master is the master's end of the exchange. It is safe for concurrent use.
 type Master struct {
 	Config
-	started   int64
-	failures  logging.Recurring
-	accepting sync.Mutex // held during a change of the acceptances
+	started  int64
+	failures logging.Recurring
 
-	mu       sync.Mutex // held during a round
-	tracker  *tracker   // nil until the first round
-	isLoaded bool       // the tracker has the stored records
+	accepting sync.Mutex           // held during a change of the acceptances
+	absent    map[string]time.Time // since when each group with acceptances has been absent
+
+	turn     chan struct{} // holds a value during a round
+	tracker  *tracker      // nil until the first round
+	isLoaded bool          // the tracker has the stored records
+	began    time.Time     // of the last round that succeeded
+	latest   coverage.Facts
 }
 
 // Config configures a Master.
@@ -64,12 +69,14 @@ type Config struct {
 }
 
 // NewMaster returns a Master. The caller must call Run.
-func NewMaster(c Config) *Master { return &Master{Config: c, started: time.Now().Unix()} }
+func NewMaster(c Config) *Master {
+	return &Master{Config: c, started: time.Now().Unix(), turn: make(chan struct{}, 1)}
+}
 
 // Run copies the nodes' knowledge into the ledger until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	for interval := shortRound; lifecycle.WaitTick(ctx, interval); {
-		f, err := m.round(ctx)
+		f, err := m.current(ctx)
 		if err != nil {
 			continue // the agent database reports its own trouble, and so does the next question
 		}
@@ -82,11 +89,32 @@ func (m *Master) Run(ctx context.Context) error {
 	return nil
 }
 
+// current returns the facts of a round that began after the call. Callers that wait together share one.
+func (m *Master) current(ctx context.Context) (coverage.Facts, error) {
+	asked := time.Now()
+	select {
+	case m.turn <- struct{}{}:
+		defer func() { <-m.turn }()
+	case <-ctx.Done():
+		return coverage.Facts{}, ctx.Err()
+	}
+	if !m.began.After(asked) {
+		began := time.Now()
+		f, err := m.round(ctx)
+		if err != nil {
+			return coverage.Facts{}, err
+		}
+		m.began, m.latest = began, f
+	}
+	f := m.latest
+	f.Agents = slices.Clone(f.Agents)
+	f.Gaps = slices.Clone(f.Gaps)
+	return f, nil
+}
+
 // round asks all nodes, saves what is new, and returns the facts about all agents. While the table is
 // unreadable, it works from memory.
 func (m *Master) round(ctx context.Context) (coverage.Facts, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
 	s, err := m.survey(ctx)
 	if err != nil {
 		return coverage.Facts{}, err

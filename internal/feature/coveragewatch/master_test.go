@@ -326,11 +326,28 @@ func TestAcceptances(t *testing.T) {
 	f.ForgetGroup(t.Context(), "lab")
 	f.expect(1, eventtype.Processes, "not-seen-yet")
 
-	accept()
-	f.groups = []string{"default"}
-	check.Must(t, f.forgetRemovedGroups(t.Context()))
-	f.groups = []string{"default", "lab"}
-	f.expect(1, eventtype.Processes, "not-seen-yet")
+}
+
+func TestAcceptances_OutlastAShortAbsenceOfTheirGroup(t *testing.T) {
+	rules := loadRules(t, 1)
+	synctest.Test(t, func(t *testing.T) {
+		f := newFleet(t, rules)
+		check.Must(t, f.accept(t.Context(), coverage.Acceptance{Group: "lab", Kind: eventtype.Processes, Reason: "too old"}))
+		for _, c := range []struct {
+			absence time.Duration
+			kept    int
+		}{{grace, 1}, {time.Hour, 1}, {grace + time.Second, 0}} {
+			f.groups = nil
+			check.Must(t, f.forgetRemovedGroups(t.Context()))
+			time.Sleep(c.absence)
+			check.Must(t, f.forgetRemovedGroups(t.Context()))
+			f.groups = []string{"lab"}
+			check.Must(t, f.forgetRemovedGroups(t.Context()))
+			if all, err := f.acceptances(t.Context()); len(all) != c.kept || err != nil {
+				t.Errorf("after %v: got %v, %v", c.absence, all, err)
+			}
+		}
+	})
 }
 
 // BenchmarkReport measures the whole answer for 10,000 agents and 3,000 rules, with their rows passing

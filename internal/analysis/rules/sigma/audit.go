@@ -216,7 +216,7 @@ func appendAuditRecords(records []auditRecord, line string) []auditRecord {
 }
 
 func (r auditRecord) hasNameType(nameType string) bool {
-	_, rest, _ := strings.Cut(r.fields, "nametype=")
+	_, rest, _ := strings.Cut(r.fields, " nametype=") // a name with a blank is in hexadecimal
 	return strings.HasPrefix(rest, nameType)
 }
 

@@ -47,12 +47,25 @@ func (m *Matcher) readSudo() {
 		m.followText(p, ": "+strings.Join(sudoArguments(piece), " "))
 		return
 	}
-	arguments := sudoArguments(e.Field("command"))
-	if !isAssignment(details) || arguments == nil || arguments[0] == "list" { // "list" is sudo -l
+	if !isAssignment(strings.TrimLeft(details, " ")) { // sudo-rs leaves a blank for a missing terminal
 		return
 	}
-	p.run(arguments)
-	m.start(&p)
+	// The name of the working directory can imitate the members after it, so each may be the command.
+	for command, ok := e.Field("command"), true; ok; {
+		arguments := sudoArguments(command)
+		if arguments == nil {
+			return
+		}
+		p.run(arguments)
+		if !m.mayImply(&p) {
+			return
+		}
+		if arguments[0] != "list" { // sudo -l
+			m.offerProcess(&p)
+			m.follow(&p)
+		}
+		_, command, ok = strings.Cut(command, " ; COMMAND=")
+	}
 }
 
 // sudoArguments splits a command that sudo has logged. Since 1.9.13, sudo puts an argument with

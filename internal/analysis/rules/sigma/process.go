@@ -25,7 +25,7 @@ type process struct {
 // Bounds of what one event implies.
 const (
 	maxImplied      = 1000    // processes and written files
-	impliedBytes    = 8 << 10 // each counts once more for so many bytes of its command lines
+	impliedBytes    = 8 << 10 // each counts once more for so many bytes of its command lines and paths
 	maxImpliedDepth = 12
 	maxPipedFrom    = 8
 )
@@ -183,7 +183,8 @@ func (m *Matcher) isSilenced(r *Rule) bool {
 
 // mayImply counts one more record of the event, and reports whether it is within the bounds.
 func (m *Matcher) mayImply(p *process) bool {
-	m.implied += 1 + (len(p.line)+len(p.parentLine))/impliedBytes
+	paths := (1 + len(p.redirections)) * (1 + len(p.directory)) // each is resolved against the directory
+	m.implied += 1 + (len(p.line)+len(p.parentLine)+paths)/impliedBytes
 	if m.implied > maxImplied || p.depth > maxImpliedDepth {
 		m.event.NoteGaveUp("Sigma's reader of command lines")
 		return false

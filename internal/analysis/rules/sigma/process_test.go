@@ -29,13 +29,14 @@ func TestSilenceCoversImpliedProcesses(t *testing.T) {
 func TestImpliedProcessesAreBounded(t *testing.T) {
 	w := workerWith(t, markRule)
 	for command, givesUp := range map[string]bool{
-		strings.Repeat("a;", 900):                             false,
-		strings.Repeat("a;", 1100):                            true,
-		strings.Repeat("a;", 500) + strings.Repeat("b", 9000): true,
-		strings.Repeat("nice ", 10):                           false,
-		strings.Repeat("nice ", 20):                           true,
-		strings.Repeat("$(", 5000):                            true,
-		"tee " + strings.Repeat("a ", 5000):                   false, // no rule asks for written files
+		strings.Repeat("a;", 900):                                                false,
+		strings.Repeat("a;", 1100):                                               true,
+		strings.Repeat("a;", 500) + strings.Repeat("b", 9000):                    true,
+		strings.Repeat("nice ", 10):                                              false,
+		strings.Repeat("nice ", 20):                                              true,
+		"cd /" + strings.Repeat("a", 9000) + "; : " + strings.Repeat(">a", 9000): true,
+		strings.Repeat("$(", 5000):                                               true,
+		"tee " + strings.Repeat("a ", 5000):                                      false, // no rule asks for written files
 	} {
 		e := new(event.Event)
 		check.Must(t, e.Parse(cron+command+")", time.Now(), "manager"))

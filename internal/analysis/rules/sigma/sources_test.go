@@ -117,6 +117,10 @@ var sourceCases = [][]string{
 	{sudo + "PWD=/ ; USER=root ; COMMAND=/bin/sh -c id; uname -a", process, "{CommandLine: uname -a, srcuser: ann, command|startswith: /bin/sh}"},
 	{sudo + "command not allowed ; PWD=/ ; USER=root ; COMMAND=/bin/id", process, "!{Program: id}"},
 	{sudo + "PWD=/ ; USER=root ; COMMAND=list /bin/id", process, "!{CommandLine|contains: id}"},
+	{sudo + " PWD=/ ; USER=root ; COMMAND=/bin/id", process, "{Program: id}"},
+	{sudo + "PWD=/a ; USER=root ; COMMAND=list ; USER=root ; COMMAND=/bin/id", process, "{Program: id}"},
+	{`1:x:type=SYSCALL msg=audit(1.5:7): syscall=2 type=PATH msg=audit(1.5:7): name="/nametype=" nametype=CREATE`, "product: linux, category: file_write",
+		"{TargetFilename: /nametype=}"},
 	{sudo + "(command continued) /tmp/a b; id'", process, "{Program: id}", "{CommandLine|contains: /tmp/a b}", "!{Image: /tmp/a}"},
 	{
 		cron + `cd /tmp && A=1 nice -n 5 ./a "b c" 2>&1 >>log | sudo -u ann tee x)`, process, "{Image: /bin/sh, User: ann, ParentImage: /usr/sbin/cron}",

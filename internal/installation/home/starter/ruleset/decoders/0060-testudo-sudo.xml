@@ -20,7 +20,7 @@
 <!-- Only refusals have a reason. -->
 <decoder name="sudo-command">
   <parent>sudo</parent>
-  <regex type="pcre2">^ *+\S++ : (?![A-Z]+=|\(command continued\))(.+?) ; </regex>
+  <regex type="pcre2">^ *+\S++ : (?! *[A-Z]+=|\(command continued\))(.+?) ; </regex>
   <order>reason</order>
 </decoder>
 

@@ -13,7 +13,7 @@
 
   <rule id="5402" level="3">
     <if_sid>5400</if_sid>
-    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <regex type="pcre2">^ *\S+ : +[A-Z]+=</regex>
     <user>^root$</user>
     <description>sudo: $(srcuser) ran a command as root.</description>
     <mitre><id>T1548.003</id></mitre>
@@ -22,7 +22,7 @@
 
   <rule id="5407" level="3">
     <if_sid>5400</if_sid>
-    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <regex type="pcre2">^ *\S+ : +[A-Z]+=</regex>
     <description>sudo: $(srcuser) ran a command as $(dstuser).</description>
     <mitre><id>T1548.003</id></mitre>
     <group>pci_dss_10.2.5,nist_800_53_AU.2,hipaa_164.312.b,tsc_CC6.1,</group>
@@ -30,7 +30,7 @@
 
   <rule id="5403" level="4">
     <if_sid>5400</if_sid>
-    <regex type="pcre2">^ *\S+ : [A-Z]+=</regex>
+    <regex type="pcre2">^ *\S+ : +[A-Z]+=</regex>
     <if_fts />
     <description>sudo: first command of $(srcuser) on this host.</description>
     <mitre><id>T1548.003</id></mitre>
