@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"syscall"
 	"testing"
 	"time"
@@ -48,12 +49,15 @@ type machine struct {
 }
 
 // boot starts a new machine, which has the files of the directory payload in /mnt.
-func boot(t *testing.T, payload string) shell {
+func boot(t *testing.T, payload string) shell { return bootFrom(t, "disk", payload) }
+
+// bootFrom is like boot, for one of the disks of testdata/make-disk.
+func bootFrom(t *testing.T, disk, payload string) shell {
 	m := &machine{debian: debian(t), dir: t.TempDir(), addresses: map[int]string{}}
 	for _, port := range []int{sshPort, agentPort, enrolPort} {
 		m.addresses[port] = fmt.Sprintf("127.0.0.1:%d", freeport.New(t))
 	}
-	onHost(t, `cp --sparse=always "$1/disk" "$2"`, m.debian, m.dir)
+	onHost(t, `cp --sparse=always "$1" "$2/disk"`, filepath.Join(m.debian, disk), m.dir)
 	onHost(t, `chmod -R a+rX "$1"; mkfs.ext4 -q -d "$1" "$2/payload" 1G`, payload, m.dir)
 	t.Logf("to log in: ssh -i %s/key ssh://root@%s", m.debian, m.addresses[sshPort])
 	t.Cleanup(func() {
@@ -76,7 +80,7 @@ func (m *machine) powerOn(t *testing.T) {
 		network += fmt.Sprintf(",hostfwd=tcp:%s-192.0.2.10:%d", address, port)
 	}
 	m.qemu = exec.Command("qemu-system-x86_64",
-		"-accel", accelerator(), "-m", "4096", "-no-reboot",
+		"-accel", accelerator(t), "-m", "4096", "-no-reboot",
 		"-display", "none", "-monitor", "none", "-serial", "file:console",
 		"-kernel", filepath.Join(m.debian, "kernel"), "-initrd", filepath.Join(m.debian, "initrd"),
 		"-append", kernelOptions,
@@ -87,9 +91,10 @@ func (m *machine) powerOn(t *testing.T) {
 	m.qemu.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // a timeout skips the cleanups
 	check.Must(t, m.qemu.Start())
 
-	config := m.sshConfig(t)
+	config := m.sshConfig(t, "root")
 	check.Within(t, patience, func() string {
-		if err := m.logIn(config); err != nil {
+		var err error
+		if m.ssh, err = m.logIn(config); err != nil {
 			console, _ := os.ReadFile(filepath.Join(m.dir, "console"))
 			return fmt.Sprintf("log in: %v\n%s", err, console)
 		}
@@ -97,7 +102,12 @@ func (m *machine) powerOn(t *testing.T) {
 	})
 }
 
-func accelerator() string {
+// accelerator chooses KVM only if the processor supports it. Some virtual hosts have a /dev/kvm
+// nevertheless, under which Debian's kernel doesn't boot.
+func accelerator(t *testing.T) string {
+	if !regexp.MustCompile(`\b(vmx|svm)\b`).MatchString(readFile(t, "/proc/cpuinfo")) {
+		return "tcg"
+	}
 	kvm, err := os.OpenFile("/dev/kvm", os.O_RDWR, 0)
 	if err != nil {
 		return "tcg"
@@ -106,13 +116,13 @@ func accelerator() string {
 	return "kvm"
 }
 
-func (m *machine) sshConfig(t *testing.T) *ssh.ClientConfig {
+func (m *machine) sshConfig(t *testing.T, user string) *ssh.ClientConfig {
 	key, err := ssh.ParsePrivateKey([]byte(readFile(t, m.debian, "key")))
 	check.Must(t, err)
 	hostKey, _, _, _, err := ssh.ParseAuthorizedKey([]byte(readFile(t, m.debian, "host-key.pub")))
 	check.Must(t, err)
 	return &ssh.ClientConfig{
-		User:              "root",
+		User:              user,
 		Auth:              []ssh.AuthMethod{ssh.PublicKeys(key)},
 		HostKeyCallback:   ssh.FixedHostKey(hostKey),
 		HostKeyAlgorithms: []string{hostKey.Type()},
@@ -120,18 +130,17 @@ func (m *machine) sshConfig(t *testing.T) *ssh.ClientConfig {
 }
 
 // logIn has a deadline, because QEMU accepts connections before the guest can answer.
-func (m *machine) logIn(config *ssh.ClientConfig) error {
+func (m *machine) logIn(config *ssh.ClientConfig) (*ssh.Client, error) {
 	conn, err := net.Dial("tcp", m.addresses[sshPort])
 	if err != nil {
-		return err
+		return nil, err
 	}
 	conn.SetDeadline(time.Now().Add(30 * time.Second))
 	client, channels, requests, err := ssh.NewClientConn(conn, "guest", config)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	m.ssh = ssh.NewClient(client, channels, requests)
-	return conn.SetDeadline(time.Time{})
+	return ssh.NewClient(client, channels, requests), conn.SetDeadline(time.Time{})
 }
 
 // cutPower loses all that the guest hasn't handed to its disks. A real disk could also lose its
