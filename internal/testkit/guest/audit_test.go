@@ -42,7 +42,7 @@ const ordinaryWork = `
 	sudo tar -czf /var/backups/nginx.tar.gz /etc/nginx
 	sudo chown -R www-data: /var/www/html
 	sudo find /var/log -name '*.gz' -mtime +30 -delete
-	sudo visudo -c; sudo nft list ruleset`
+	sudo sshd -t; sudo nft list ruleset`
 
 // standIns resemble an intruder's steps, but harm nothing and stay in the guest.
 var standIns = []struct{ tactic, technique, command string }{
