@@ -27,8 +27,9 @@ const (
 	loudLevel = 7
 )
 
-// packageRules report each package that is installed or removed, at loudLevel.
-var packageRules = []string{"2902", "2903"}
+// upgradeRules are loud by design: they report each package that is installed or removed, and a
+// stop of auditd that they can't match with the command for its restart.
+var upgradeRules = []string{"2902", "2903", "80703", "98054"}
 
 // ordinaryWork is what an administrator types on a web server.
 const ordinaryWork = `
@@ -69,7 +70,7 @@ func TestAudit(t *testing.T) {
 	t.Logf("the installation raised %v", alerts.next(sh))
 
 	sh.subtest("ordinary work", alerts.staysQuiet(func(sh shell) { sh.asAdmin(ordinaryWork) }))
-	sh.subtest("upgrade", alerts.staysQuiet(upgradeDebian))
+	sh.subtest("upgrade", alerts.staysQuiet(upgradeDebian, upgradeRules...))
 	sh.subtest("reboot", alerts.staysQuiet(rebootServer))
 	sh.subtest("daily jobs", alerts.staysQuiet(runDailyJobs))
 	sh.subtest("the agent's commands", testAgentIsLeftOut)
@@ -94,11 +95,13 @@ func upgradeDebian(sh shell) {
 	if !containsAll(out, []string{"Setting up systemd ", "Setting up auditd ", "Generating /boot/initrd"}) {
 		sh.t.Error("the upgrade has left out systemd, auditd or the initramfs")
 	}
+	sh.run("systemctl restart systemd-journald; auditctl -s", "enabled 1") // Debian's journald would turn auditing off
 }
 
 func rebootServer(sh shell) {
 	sh.reboot()
 	sh.awaitReady()
+	sh.fails("journalctl --boot --quiet _TRANSPORT=audit | grep EXECVE")
 }
 
 func runDailyJobs(sh shell) {
@@ -182,19 +185,23 @@ func (r *alertReader) next(sh shell) (loud []alert) {
 	return loud
 }
 
-// staysQuiet returns a test that the work raises no loud alert. It logs how much auditd wrote meanwhile.
-func (r *alertReader) staysQuiet(work func(shell)) func(shell) {
+// staysQuiet returns a test that the work raises no loud alert, except of the tolerated rules.
+// It logs how much auditd wrote meanwhile.
+func (r *alertReader) staysQuiet(work func(shell), tolerated ...string) func(shell) {
 	const measure = `cat %s* | awk -F '[()]' '$2+0 >= %s && $2+0 <= %s { bytes += length + 1; events += !seen[$2]++ }
 		END { print events, "events in", bytes, "bytes" }'`
 	return func(sh shell) {
 		start := sh.run("date +%s.%N")
 		work(sh)
 		end := sh.run("date +%s.%N")
+		counts := map[string]int{}
 		for _, a := range r.next(sh) {
-			if !slices.Contains(packageRules, a.Rule.ID) {
+			counts[a.Rule.ID]++
+			if !slices.Contains(tolerated, a.Rule.ID) {
 				sh.t.Errorf("a false positive: %v\n%s", a, a.FullLog)
 			}
 		}
+		sh.t.Log("loud alerts by rule:", counts)
 		sh.t.Log("auditd wrote", sh.run(fmt.Sprintf(measure, auditLog, start, end)))
 	}
 }
