@@ -1,4 +1,4 @@
-// Package guest tests the package under systemd, and the image under Docker and Podman, in a
-// virtual Debian machine. It contains only tests. They take their commands from the manual, and
-// those that boot a machine need the build tag "guest".
+// Package guest tests the package under systemd, the image under Docker and Podman, and the rules
+// for Linux with auditd, in a virtual Debian machine. It contains only tests. They take their
+// commands from the manual, and those that boot a machine need the build tag "guest".
 package guest
