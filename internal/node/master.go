@@ -26,6 +26,7 @@ import (
 	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/haproxy"
 	"testudo/internal/feature/outage"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/roster"
@@ -69,6 +70,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterInbox,
 	(*roleRunner).masterPruning,
 	(*roleRunner).masterSources,
+	(*roleRunner).masterCoverage,
 
 	// The cluster.
 	(*roleRunner).masterHealth,
@@ -76,6 +78,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterRestarts,
 	(*roleRunner).masterHAProxy,
 	(*roleRunner).masterLists,
+	(*roleRunner).masterSigma,
 	(*roleRunner).masterSilences,
 	(*roleRunner).dailyBackup,
 	(*roleRunner).masterScale,
@@ -106,6 +109,7 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	outages   *outage.Master
 	coverage  *alertcoverage.Master
+	sigma     *sigmarefresh.Refresher
 	diagnosis *health.Master
 	haproxy   *haproxy.Helper // nil unless <haproxy_helper> is enabled
 }

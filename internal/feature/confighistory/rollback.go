@@ -22,6 +22,9 @@ import (
 // savedPrefix plus a time names the directory of the held edits that one rollback replaced.
 const savedPrefix = layout.DatabaseBackupDir + "/rollback-"
 
+// timePerFile extends the timeout of a rollback, because a release of Sigma rules has thousands of files.
+const timePerFile = 100 * time.Millisecond
+
 // twoStepAdvice ends the error for a rollback whose sources depend on each other.
 const twoStepAdvice = "If they need the rest of this rollback, do that first: select it with --file, such as etc/decoders and etc/rules, or ruleset and etc/ossec.conf"
 
@@ -80,6 +83,10 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if len(limits) > 0 {
 		r.Notes = append(r.Notes, retentiondelay.Notice(limits))
 	}
+	paths := sorted.Keys(edits[FilesSource])
+	if note := q.updaterNote(paths); note != "" {
+		r.Notes = append(r.Notes, note)
+	}
 	if q.Op == OpPlan {
 		r.Diff, r.Held = unifiedDiff(revisions), q.heldByPath()
 		return r, nil
@@ -87,10 +94,24 @@ func (q query) rollback(ctx context.Context) (r Report, err error) {
 	if q.ID != "" && q.ID != r.Plan {
 		return Report{}, errors.New("nothing was changed, because the files have changed since the question; repeat the command")
 	}
+	if q.updater != nil {
+		done, err := q.updater.BeginRollback(ctx, paths)
+		if err != nil {
+			return Report{}, fmt.Errorf("nothing was changed: %w", err)
+		}
+		defer done()
+	}
 	if err := retentiondelay.Add(q.cfg.Home.Name(), limits); err != nil {
 		return Report{}, fmt.Errorf("nothing was changed, because the earlier retention can't be delayed: %w", err)
 	}
 	return r, q.install(ctx, &r, revisions, edits, step)
+}
+
+func (q query) updaterNote(paths []string) string {
+	if q.updater == nil {
+		return ""
+	}
+	return q.updater.RollbackNote(paths)
 }
 
 // newLimits returns the limits of retention that edits of the settings would bring.
@@ -110,7 +131,8 @@ func (q query) install(ctx context.Context, r *Report, revisions []revision, edi
 		note += "; saved in " + saved
 		r.Notes = append(r.Notes, "The held edits are saved in "+saved+".")
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute) // don't stop halfway if the client leaves
+	limit := time.Minute + time.Duration(len(revisions))*timePerFile
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), limit) // don't stop halfway if the client leaves
 	defer cancel()
 	before := q.store.latest()
 	w := q.authors.begin(write{by: Author{Kind: ByRollback, User: q.User, Account: logging.Cut(q.Account)}, note: note})

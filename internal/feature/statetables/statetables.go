@@ -19,11 +19,13 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/confighistory"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/feedsync"
 	"testudo/internal/feature/healthalert"
 	"testudo/internal/feature/ingesttoken"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/feature/outage"
+	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/installation/ledger"
 )
@@ -46,9 +48,12 @@ func All() ledger.Declarations {
 		confighistory.Table,
 		confighistory.ContentTable,
 		mounted.Table,
+		sigmarefresh.Table,
 		alertcoverage.Table,
 		outage.Table,
 		sourcewatch.Table,
+		coveragewatch.Table,
+		coveragewatch.AcceptedTable,
 		healthalert.Table,
 		healthalert.OwnTable,
 		agentdrops.Table,

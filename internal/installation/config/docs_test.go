@@ -76,6 +76,9 @@ func documentedDefaults(page string) map[string]string {
 			cells := strings.Split(row, "|")
 			list, _, _ := strings.Cut(cells[2], ";")
 			values := strings.Split(list, ",")
+			if strings.HasPrefix(list, " `[") { // one default that is a list
+				values = []string{list}
+			}
 			for i, name := range strings.Split(cells[1], ",") {
 				defaults[prefix+strings.Trim(name, "` ")] = strings.TrimSpace(values[min(i, len(values)-1)])
 			}
