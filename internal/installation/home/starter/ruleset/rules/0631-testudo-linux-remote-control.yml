@@ -62,8 +62,8 @@ detection:
     CommandLine|contains: [socket, fsockopen, net.connect, '(''net'')', '("net")', /inet/tcp/]
   runs:
     CommandLine|re: 'dup2|pty\.spawn|/bin/(?:ba|da|z)?sh\b|\bsh -i|popen|proc_open|child_process|subprocess\.|\|& getline'
-  inline:
-    CommandLine|re: '^\S+ (?:-\w+ )*(?:-[cerE] |BEGIN)'
+  inline: # only Perl's -E takes code; Python's upgrade uses its own -E with the names of all modules
+    CommandLine|re: '^\S+ (?:-\w+ )*(?:-[cer] |BEGIN)|^\S*perl\S* (?:-\w+ )*-E '
   condition: interpreter and connects and runs and inline
 advice:
   means: A script on the command line lets somebody at another address type commands on this host.
