@@ -64,7 +64,7 @@ func (b *batch) lostRules() int {
 	lost := map[int]bool{}
 	for v := range b.verdicts {
 		for i := range v.rules {
-			if r := &v.rules[i]; !r.CanFire(v.seen()) {
+			if r := &v.rules[i]; !r.CanFire(v.usable) {
 				lost[r.Index] = true
 			}
 		}
@@ -76,7 +76,7 @@ func (b *batch) lostRules() int {
 func (x *assessor) summarise(index int) Summary {
 	kind := eventtype.Kinds[index]
 	s := Summary{Kind: kind, Hosts: Counts{}, Rules: map[eventtype.Platform]int{}, Findings: []Finding{}}
-	var absent, partial, withoutSysmon batch
+	var absent, partial, withoutSysmon, narrow batch
 	for i := range x.hosts {
 		h := &x.hosts[i]
 		v, state := h.verdicts[index], h.states[index]
@@ -91,6 +91,8 @@ func (x *assessor) summarise(index int) Summary {
 			partial.add(h, v, state)
 		case state == Reported && v.reason == noSysmon:
 			withoutSysmon.add(h, v, state)
+		case state == Reported && v.reason == narrowSysmon:
+			narrow.add(h, v, state)
 		}
 	}
 	add := func(b *batch, object string) {
@@ -101,6 +103,7 @@ func (x *assessor) summarise(index int) Summary {
 	add(&absent, "no "+kind.Noun())
 	add(&partial, kind.Noun()+" only in part")
 	add(&withoutSysmon, kind.Noun()+" without Sysmon")
+	add(&narrow, kind.Noun()+" without Sysmon's other events")
 	return s
 }
 

@@ -23,8 +23,8 @@ const (
 )
 
 // RulesStep says what to do about events that no rule can judge.
-const RulesStep = "Add rules with 'testudo ruleset install' or 'testudo ruleset import', and check that ossec.conf excludes none. " +
-	"If you don't need these events, stop collecting them."
+const RulesStep = "Run 'testudo ruleset install', and check that ossec.conf excludes none of its files. " +
+	"If that doesn't help, import Sigma rules for these events, or stop collecting them."
 
 var (
 	noRules = reason{"The events arrive, but no rule can alert on them.", RulesStep}
@@ -47,7 +47,11 @@ var (
 	}
 	noSysmon          = reason{"Event 4688 arrives, but only Sysmon reports the registry, files and access to processes.", bothSteps}
 	noSysmonProcesses = reason{"Sysmon's events arrive, but none about a new process.", "Sysmon's configuration must include ProcessCreate. " + hostStep}
-	fewTypes          = reason{
+	narrowSysmon      = reason{
+		"Sysmon reports processes, but nothing about the registry, files or access to processes.",
+		"Unless nothing of the sort has happened, its configuration lacks these events. " + hostStep,
+	}
+	fewTypes = reason{
 		"Some rules need types of events that haven't arrived: either they aren't collected, or nothing of the sort has happened.",
 		hostStep,
 	}

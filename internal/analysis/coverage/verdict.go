@@ -21,13 +21,17 @@ type verdict struct {
 	state   State
 	reason  reason
 	rules   []rulemap.Rule
+	usable  eventtype.Set
 	canFire int
 	shared  int           // those of the other rules that also read the kind's sibling
 	lacking eventtype.Set // the types that the other rules need
 }
 
 // evidence holds the types that belong to no kind, but explain why one is absent.
-var evidence = eventtype.SetOf(eventtype.AuthLog, eventtype.SecurityLog, eventtype.AuditLog, eventtype.SudoCommand, eventtype.CronCommand)
+var evidence = securityLog | eventtype.SetOf(eventtype.AuthLog, eventtype.AuditLog, eventtype.SudoCommand, eventtype.CronCommand)
+
+// securityLog holds the types of the Security log other than logons.
+var securityLog = eventtype.SetOf(eventtype.SecurityLog, eventtype.ProcessCreation, eventtype.BareProcessCreation)
 
 func situationOf(k eventtype.Kind, a *Agent, sent eventtype.Set) situation {
 	return situation{kind: k, platform: a.Platform, sent: sent & (k.On(a.Platform).All() | evidence)}
@@ -49,11 +53,14 @@ func (s situation) seen() eventtype.Set {
 	return s.sent
 }
 
+// usable returns the types on which rules can fire: those of seen that some rule is meant for.
+func (s situation) usable(rules *rulemap.Map) eventtype.Set { return s.seen() &^ rules.Ignored() }
+
 // siblings pairs the kinds that share rules: a rule for commands reads both processes and scripts.
 var siblings = map[eventtype.Kind]eventtype.Kind{eventtype.Processes: eventtype.Scripts, eventtype.Scripts: eventtype.Processes}
 
 func judge(s situation, rules *rulemap.Map) *verdict {
-	v := &verdict{situation: s, rules: rules.Rules(s.kind, s.platform)}
+	v := &verdict{situation: s, rules: rules.Rules(s.kind, s.platform), usable: s.usable(rules)}
 	v.countRules(rules.Rules(siblings[s.kind], s.platform))
 	members := s.kind.On(s.platform)
 	whole := s.seen() & members.Whole
@@ -78,7 +85,7 @@ func judge(s situation, rules *rulemap.Map) *verdict {
 func (v *verdict) countRules(ofSibling []rulemap.Rule) {
 	for i := range v.rules {
 		r := &v.rules[i]
-		if r.CanFire(v.seen()) {
+		if r.CanFire(v.usable) {
 			v.canFire++
 			continue
 		}
@@ -123,7 +130,7 @@ func (v *verdict) explainLogins() reason {
 	switch {
 	case v.platform != eventtype.Windows:
 		return noAuthLog
-	case v.hasSent(eventtype.SecurityLog):
+	case v.sent&securityLog != 0:
 		return noLogons
 	}
 	return noSecurityLog
@@ -136,6 +143,8 @@ func (v *verdict) explainProcesses() reason {
 		return reason{}
 	case v.state == Reported && v.platform == eventtype.Windows && !hasSysmon:
 		return noSysmon
+	case v.state == Reported && v.platform == eventtype.Windows && !v.hasSent(eventtype.Sysmon(10), eventtype.Sysmon(11), eventtype.Sysmon(13)):
+		return narrowSysmon
 	case v.state == Reported:
 		return fewTypes
 	case v.hasSent(eventtype.BareProcessCreation):

@@ -154,6 +154,8 @@ func TestStates(t *testing.T) {
 	}{
 		{"windows", types{eventtype.Sysmon(1), eventtype.Sysmon(13)}, eventtype.Processes, "reported 2/2  "},
 		{"windows", types{eventtype.ProcessCreation}, eventtype.Processes, "reported 1/2 Event 4688 arrives, but only Sysmon"},
+		{"windows", types{eventtype.Sysmon(1)}, eventtype.Processes, "reported 1/2 Sysmon reports processes, but nothing about"},
+		{"windows", types{eventtype.ProcessCreation}, eventtype.Logins, "not-seen-yet 0/0 The Security log arrives without logons"},
 		{"windows", types{eventtype.BareProcessCreation}, eventtype.Processes, "partial 0/2 Event 4688 arrives without command lines"},
 		{"windows", types{eventtype.Sysmon(13)}, eventtype.Processes, "partial 1/2 Sysmon's events arrive, but none"},
 		{"windows", types{eventtype.AuditExecve}, eventtype.Processes, "not-seen-yet 0/2 Neither"},
@@ -162,7 +164,7 @@ func TestStates(t *testing.T) {
 		{"windows", types{eventtype.SecurityLog}, eventtype.Logins, "not-seen-yet 0/0 The Security log arrives without logons"},
 		{"debian", types{eventtype.AuditExecve}, eventtype.Processes, "reported 1/1"},
 		{"debian", types{eventtype.AuditSyscall}, eventtype.Processes, "partial 0/1 The audit log arrives without execve"},
-		{"debian", types{eventtype.SudoCommand, eventtype.Inventory}, eventtype.Processes, "not-seen-yet 0/1 The audit log doesn't arrive, so"},
+		{"debian", types{eventtype.SudoCommand, eventtype.Inventory}, eventtype.Processes, "not-seen-yet 0/1 The audit log doesn't arrive. These"},
 		{"rocky", nil, eventtype.Processes, "not-seen-yet 0/1 The audit log doesn't arrive. Run 'testudo groups collect default', " +
 			"and on each host what 'testudo agents setup rpm --only host' prints."},
 		{"debian", nil, eventtype.Scripts, "not-applicable"},

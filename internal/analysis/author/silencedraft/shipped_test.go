@@ -60,7 +60,13 @@ func TestShippedRules(t *testing.T) {
 			files, silenced = append(files, ruleset.File{Name: f.Name, Text: []byte(f.Text)}), append(silenced, message)
 		}
 	}
-	source.Rules = append(source.Rules, files...)
+	for _, f := range files {
+		if ruleset.IsSigma(f.Name) {
+			source.Sigma = append(source.Sigma, f)
+		} else {
+			source.Rules = append(source.Rules, f)
+		}
+	}
 	set, problems, err := source.Compile()
 	if err != nil || len(problems) > 0 || len(silenced) < 10 {
 		t.Fatal(err, problems, len(silenced))

@@ -79,7 +79,8 @@ func New(rules *ruleset.Ruleset, c *explain.Cause) (*Exception, error) {
 	}
 	for i := range x.Values {
 		v := &x.Values[i]
-		v.Telling = v.Telling || slices.Contains(origins, v.Key) || !x.Counts && slices.Contains(subjects, v.Key)
+		isSubject := slices.Contains(subjects, v.Key) || c.Sigma != nil && slices.Contains(steps, v.Key)
+		v.Telling = v.Telling || slices.Contains(origins, v.Key) || !x.Counts && isSubject
 		v.Suggested = v.Telling && v.Unusable == ""
 	}
 	return x, nil
@@ -92,6 +93,13 @@ var (
 	subjects = []string{
 		"data.srcuser", "data.dstuser", "syscheck.path", "syscheck.value_name", "data.file", "data.sca.check.id", "data.audit.exe",
 		"data.win.eventdata.targetUserName", "data.win.eventdata.image", "data.win.eventdata.parentImage", "data.win.eventdata.commandLine",
+	}
+	// A Sigma rule reports a step. Without these, a silence would cover each later step of that kind.
+	steps = []string{
+		"data.command", "data.audit.command_line", "data.audit.written_file",
+		"data.win.eventdata.scriptBlockText", "data.win.eventdata.targetObject", "data.win.eventdata.details",
+		"data.win.eventdata.targetFilename", "data.win.eventdata.sourceImage", "data.win.eventdata.imageLoaded",
+		"data.win.eventdata.pipeName", "data.win.eventdata.objectDN", "data.win.eventdata.subjectUserName",
 	}
 )
 

@@ -36,6 +36,8 @@ const (
 </group>`
 	sigmaRules = `sources: [{logsource: {product: shop}, format: json, fields: {Buyer: customer.name}}]
 ---
+{title: Marked, name: marked, logsource: {product: linux, category: process_creation}, detection: {s: {Program: mark}, condition: s}}
+---
 {title: Order, id: 00000000-0000-4000-8000-000000000001, logsource: {product: shop}, detection: {s: {shop: sigma}, condition: s}}
 ---
 {title: Process, id: 00000000-0000-4000-8000-000000000002, logsource: {product: windows, category: process_creation}, detection: {s: {Image|endswith: .exe}, condition: s}}
@@ -151,6 +153,9 @@ func TestException(t *testing.T) {
 	shipped := func(kind, host string) []string {
 		return one(`H:ship:{"shop":"` + kind + `"}` + event.HostTrailer(host))
 	}
+	shell := func(text string) []string {
+		return one(fmt.Sprintf(`1:%s:type=SYSCALL msg=audit(1.5:7): uid=0 exe="/bin/sh" type=EXECVE msg=audit(1.5:7): a0="sh" a1="-c" a2=%X`, web, text))
+	}
 	processes := [][]string{one(process(`"C:\a.exe" /x a.txt &amp;&amp; b`)), one(process(commandLine + "c"))}
 	for name, c := range map[string]struct {
 		silenced []string
@@ -180,6 +185,7 @@ func TestException(t *testing.T) {
 		"child of a frequency":        {thrice(login(web, "admin", home)), 0, nil, [][]string{thrice(login(db, "admin", home))}, "[]"},
 		"Windows":                     {one(process(commandLine)), 0, nil, processes, "[]"},
 		"Sigma on Windows":            {one(process(commandLine)), 1, nil, processes, "[]"},
+		"Sigma on auditd":             {shell("mark a"), 0, nil, [][]string{shell("mark b"), shell("mark a; mark b")}, "[]"},
 		"Sigma on the node's log":     {one(order("/log", "sigma", "bob")), 0, nil, [][]string{one(order(web, "sigma", "bob")), one(order("/other", "sigma", "bob"))}, "[]"},
 		"Sigma with a correlation":    {twice(order(web, "refund", "bob")), 0, []string{"agent", "data.customer.name"}, [][]string{twice(order(web, "refund", "eve")), twice(order(db, "refund", "bob"))}, "[More refunds]"},
 	} {

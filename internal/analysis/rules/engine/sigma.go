@@ -39,7 +39,7 @@ func newSigmaRules(set *sigma.Set) sigmaRules {
 // no_log and no_ar, so that the finding is no alert.
 type Finding struct {
 	Rule    *sigma.Rule
-	Event   *event.Event // for a correlation, a copy of its last event with further fields
+	Event   *event.Event // may be a copy with further fields; for a correlation, its last event
 	Verdict event.Verdict
 }
 
@@ -65,7 +65,7 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 	var counted []sigmaMatch
 	for _, m := range matches {
 		if w.YieldedTo(m.Rule) == nil {
-			w.note(m.Rule, e, nil, nil)
+			w.note(m.Rule, withFields(e, m.Details...), nil, nil)
 		}
 		if m.Rule.Feeds != nil {
 			counted = append(counted, sigmaMatch{m.Rule.Key, m.Fields})
@@ -79,9 +79,21 @@ func (w *Worker) findingsOf(e *event.Event, matches []sigma.Match) []Finding {
 		w.counter.forwarded.Sigma = counted
 		w.share()
 	} else {
-		w.correlate(w.counting(), counted)
+		k := w.counting()
+		k.event = withFields(e, matches[0].Details...)
+		w.correlate(k, counted)
 	}
 	return w.findings
+}
+
+// withFields returns e, or a copy of it with further fields.
+func withFields(e *event.Event, fields ...event.DynamicField) *event.Event {
+	if len(fields) == 0 {
+		return e
+	}
+	described := *e
+	described.Dynamic = slices.Concat(e.Dynamic, fields)
+	return &described
 }
 
 // YieldedTo returns the XML rule that takes the place of a detection for the current event, or nil.
@@ -215,11 +227,10 @@ func (w *Worker) fire(k counting, feed *sigma.Feed, fields []event.DynamicField,
 		value, _ := fieldOf(fields, feed.GroupBy[i])
 		group[i], shown[i] = event.DynamicField{Name: name, Value: value}, name+"="+value
 	}
-	described := *e
-	described.Dynamic = append(slices.Clip(e.Dynamic),
+	described := withFields(e,
 		event.DynamicField{Name: "sigma.group", Value: strings.Join(shown, ", ")},
 		event.DynamicField{Name: "sigma.measure", Value: strconv.FormatFloat(measure, 'f', -1, 64)})
-	w.note(r, &described, earlier, origins)
+	w.note(r, described, earlier, origins)
 	w.correlate(k, []sigmaMatch{{r.Key, slices.Concat(group, fields)}}) // an alias hides a field of its name
 }
 

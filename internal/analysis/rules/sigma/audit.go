@@ -58,6 +58,7 @@ type systemCall struct {
 	process
 	comm               string // the name of the program's link or script
 	arch, number, name string // only enriched logs have the name
+	loginUser          string // likewise
 	a1, a2             string
 	hasFailed          bool
 }
@@ -90,12 +91,15 @@ func (m *Matcher) readAuditEvent() {
 	if hasRun {
 		call.line = strings.Join(call.arguments, " ")
 		m.add("CommandLine", call.line)
+		m.addDetail("audit.command_line", call.line)
 		m.put(keywordsField, call.line)
 	}
 	if call.name == "connect" {
 		m.add("Initiated", "true")
 	}
 	m.add("User", call.user)
+	m.addDetail("audit.user", call.user)
+	m.addDetail("audit.login_user", call.loginUser)
 	m.addKnown("Program", programName(call.image))
 	m.put(keywordsField, m.event.Line())
 	m.offer(auditEventFormat)
@@ -124,6 +128,8 @@ func (c *systemCall) take(f auditField) {
 		c.id = f.value
 	case "auid":
 		c.logonID = f.value
+	case "AUID":
+		c.loginUser = f.value
 	case "uid", "UID":
 		c.user = f.value
 		if f.value == "0" {
@@ -181,6 +187,8 @@ func (m *Matcher) readAuditWrites(call *systemCall) {
 	}
 	if file != "" {
 		call.line = title.value("proctitle")
+		m.addDetail("audit.command_line", call.line)
+		m.addDetail("audit.written_file", call.resolve(file))
 		m.offerWrite(&call.process, programName(call.comm), file, source)
 	}
 }

@@ -46,6 +46,7 @@ func (m *Matcher) read() {
 
 func (m *Matcher) readEvent() {
 	e := m.event
+	m.details = m.details[:0]
 	m.implied, m.silenced = 0, m.silenced[:0]
 	if e.Windows != nil {
 		if m.wants(windowsFormat) {
@@ -224,6 +225,17 @@ func (m *Matcher) addDecoded() {
 	}
 	for _, f := range e.Dynamic {
 		m.add(f.Name, f.Value)
+	}
+	for _, f := range m.details {
+		m.add(f.Name, f.Value)
+	}
+}
+
+// addDetail adds a value to the current record, to those that the event implies, and to its alerts.
+func (m *Matcher) addDetail(name, value string) {
+	if value != "" {
+		m.add(name, value)
+		m.details = append(m.details, event.DynamicField{Name: name, Value: value})
 	}
 }
 

@@ -14,6 +14,9 @@ import (
 type Match struct {
 	Rule   *Rule
 	Fields []event.DynamicField // the fields that correlations need, by their names in Feed
+
+	// Details are further fields for the alert. They spell out what auditd has split up or encoded.
+	Details []event.DynamicField
 }
 
 // Matcher finds the rules that match an event. It is not safe for concurrent use.
@@ -37,10 +40,11 @@ type Matcher struct {
 	found        match.Set
 	path         []byte // path of the current member of a JSON document
 	audit        auditBuffers
-	implied      int     // the records that the event's process has implied; see maxImplied
-	silenced     []*Rule // see isSilenced
-	joinedValues []byte  // joined values of a Windows event, for keywords
-	gaveUp       bool    // a pattern has reached its limit
+	details      []event.DynamicField // see Match.Details
+	implied      int                  // the records that the event's process has implied; see maxImplied
+	silenced     []*Rule              // see isSilenced
+	joinedValues []byte               // joined values of a Windows event, for keywords
+	gaveUp       bool                 // a pattern has reached its limit
 
 	isWanted func(name string) bool // chooses the values of a Windows event; nil for all
 
@@ -151,7 +155,7 @@ func (m *Matcher) apply(g *group) {
 		r := m.set.Rules[number]
 		m.gaveUp = false
 		if !m.isSilenced(r) && m.run(m.set.starts[number]) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
-			m.matches = append(m.matches, Match{r, m.fields(r.needs)})
+			m.matches = append(m.matches, Match{r, m.fields(r.needs), slices.Clone(m.details)})
 		}
 		if m.gaveUp {
 			m.event.BuildText()

@@ -57,6 +57,8 @@ var hints = []struct{ field, prefix string }{
 	{"data.sigma.group", ""},
 	{"syscheck.path", ""},
 	{"data.command", ""},
+	{"data.audit.written_file", ""},
+	{"data.audit.command_line", ""},
 	{"data.url", ""},
 	{sourceField, sourcePrefix},
 	{"data.dstuser", "user "},
