@@ -42,7 +42,8 @@ func sendOperation(c *apitest.Client, op *contract.Operation, target, body strin
 	}
 	a = c.Send(r)
 	isJSON := op.RawType == "" || bytes.HasPrefix(a.Body, []byte("{"))
-	if a.Status != http.StatusOK || isJSON && op.ID != "listAcceptances" { // its data is an array
+	hasArray := op.ID == "listAcceptances" || op.ID == "listAcceptedKinds"
+	if a.Status != http.StatusOK || isJSON && !hasArray {
 		a.Decode(&o)
 	}
 	return a, o

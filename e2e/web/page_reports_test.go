@@ -170,10 +170,10 @@ func testNumbers(t *testing.T, o *office, admin *siteUser) {
 	})
 	check.Must(t, err)
 	all := o.total("/rules?status=enabled")
-	xml := all - 2
+	xml := all - len(set.Sigma.Rules)
 	if set.Rules.Nodes <= len(set.Rules.Rules) {
 		t.Errorf("the tree has %d nodes for %d rules, so the test can't tell them apart", set.Rules.Nodes, xml)
-	} else if cells := `<td class="n">` + withCommas(xml) + `</td><td class="n">2</td>`; strings.Count(admin.get("/page/rules").html, cells) != len(o.Nodes) {
+	} else if cells := `<td class="n">` + withCommas(xml) + `</td><td class="n">` + withCommas(all-xml) + `</td>`; strings.Count(admin.get("/page/rules").html, cells) != len(o.Nodes) {
 		t.Errorf("want %s for each node: %s", cells, admin.get("/page/rules").text())
 	}
 	expectView(t, admin.get("/page/rules/search"), 200, "Rules 1 to 40 of "+withCommas(all))
@@ -252,13 +252,13 @@ func testAddAgent(t *testing.T, admin, installer, reader *siteUser) {
 func testRules(t *testing.T, admin, author, reader *siteUser) {
 	const search = "/page/rules/search?"
 	for query, texts := range map[string][]string{
-		"q=100200":                          {"1 rule,", "A till was opened."},
-		"q=OPENED+till":                     {"2 rules,"},
-		"q=%5Enight":                        {"1 rule,", "at night"},
-		"group=office&level=5&language=xml": {"1 rule,", "at night"},
-		"group=office&technique=t1110":      {"1 rule,", "!at night"},
-		"group=office&technique=T111":       {"No loaded rule matches"},
-		"language=sigma&level=12":           {"1 rule,", "The safe was opened"},
+		"q=100200":                           {"1 rule,", "A till was opened."},
+		"q=OPENED+till":                      {"2 rules,"},
+		"q=%5Enight":                         {"1 rule,", "at night"},
+		"group=office&level=5&language=xml":  {"1 rule,", "at night"},
+		"group=office&technique=t1110":       {"1 rule,", "!at night"},
+		"group=office&technique=T111":        {"No loaded rule matches"},
+		"language=sigma&level=12&q=safe+was": {"1 rule,", "The safe was opened"},
 	} {
 		expectView(t, admin.get(search+query), 200, texts...)
 	}

@@ -152,7 +152,10 @@ func TestEphemeralGroup(t *testing.T) {
 	alerts := func() string { return master.Read(layout.AlertsJSON) }
 	wantEventually(t, alerts, "Agent disconnected: '"+keyOf(2).Name, true)
 	wantIn(t, master.Read(layout.Keys), keyOf(agents).Line())
-	wantIn(t, user.get("/page/report?group=ci").text(), keyOf(2).Name, "!desk-")
+	report := user.get("/page/report?group=ci").text()
+	before, rest, _ := strings.Cut(report, "Coverage") // that section names every agent that has never connected
+	_, after, _ := strings.Cut(rest, "Silent sources")
+	wantIn(t, before+after, keyOf(2).Name, "!desk-")
 
 	absent.Start()
 	for _, n := range s.Nodes {

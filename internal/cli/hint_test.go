@@ -20,7 +20,10 @@ import (
 func TestMessagesNameRealCommands(t *testing.T) {
 	mention := regexp.MustCompile(`('|[^ ] |  |[("])testudo ([a-z](?: ?[^ '"\n])*)`)
 	formatVerb := regexp.MustCompile(`%(\[\d\])?[sdv]`)
-	times := strings.NewReplacer("--since %s", "--since 2d", "--until %s", "--until 1d")
+	samples := strings.NewReplacer(
+		"--since %s", "--since 2d", "--until %s", "--until 1d",
+		"coverage revoke %s", "coverage revoke scripts", "{group}", "web", "{system}", "debian",
+	)
 	verbs, count := model(), 0
 	parsed := map[string]error{} // by command, because each parse builds a parser
 	eachString(t, func(file, text string) {
@@ -29,7 +32,7 @@ func TestMessagesNameRealCommands(t *testing.T) {
 		}
 		for _, m := range mention.FindAllStringSubmatch(text, -1) {
 			count++
-			line := times.Replace(m[2])
+			line := samples.Replace(m[2])
 			words := strings.Fields(formatVerb.ReplaceAllString(line, "2000"))
 			verb, _ := command.FindVerb(verbs, words)
 			if _, ok := parsed[line]; !ok {

@@ -156,7 +156,7 @@ func judge(r *sigmaimport.Review, minRules int) error {
 	case r.After == 0 && r.Excluded > 0:
 		return &refusal{"nodes wouldn't load " + r.Dir, "In <ruleset> of ossec.conf, add <rule_dir>etc/rules</rule_dir>, or remove the <rule_exclude>."}
 	case r.After == 0:
-		return &refusal{"none of its rules loads", checkChoice + " 'testudo ruleset import --dry-run' says why a rule is left out."}
+		return &refusal{"none of its rules loads", checkChoice + " With a copy of the release, 'testudo ruleset import FILE --dry-run' says why a rule is left out."}
 	case r.After < minRules:
 		return &refusal{fmt.Sprintf("%d of its rules load, but sigma.min_rules is %d", r.After, minRules), lowerMinimum}
 	case minRules == 0 && 2*r.After < r.Before:

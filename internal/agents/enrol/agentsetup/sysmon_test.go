@@ -68,8 +68,6 @@ func (n sysmonNode) matches(t *testing.T, c sysmonCase) bool {
 		return value == text
 	case "is any":
 		return slices.Contains(parts, value)
-	case "is not":
-		return value != text
 	case "begin with":
 		return strings.HasPrefix(value, text)
 	case "end with":

@@ -126,7 +126,10 @@
     <RuleGroup groupRelation="or">
       <RegistryEvent onmatch="exclude">
         <!-- The rules read only values that are set. Programs "create" a key each time they open it. -->
-        <EventType condition="is not">SetValue</EventType>
+        <EventType condition="is">CreateKey</EventType>
+        <EventType condition="is">DeleteKey</EventType>
+        <EventType condition="is">DeleteValue</EventType>
+        <EventType condition="is">RenameKey</EventType>
       </RegistryEvent>
     </RuleGroup>
 

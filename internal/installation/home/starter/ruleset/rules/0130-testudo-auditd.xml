@@ -1,7 +1,7 @@
 <!--
   Product: auditd, SELinux
   Send: `audit.log` with the log format `audit`; [collect it](../detect.md#collect-the-events)
-  Detects: [an intruder's steps](../detect.md#what-the-shipped-rules-detect), with the Sigma files 0630 to 0640; watched files and commands, stopped auditing, crashes, denials and changes of SELinux
+  Detects: [an intruder's steps](../detect.md#what-the-shipped-rules-detect), with the Sigma files 0630 to 0649; watched files and commands, stopped auditing, crashes, denials and changes of SELinux
 -->
 <!-- The same names are in the file of the kernel. -->
 <var name="GUEST_PORT">^(?:veth|vnet|tap|macvtap\d|macvlan\d|mac[\da-f]{8}$|fw(?:br|ln|pr)\d|vif\d+\.\d|v[eb]-|one-\d|virbr\d+-nic$|vboxnet\d|vmnet\d|lxc(?!br)|cilium_|flannel[.\d-]|(?:cali|eni|azv|gke|docker)[\da-f]{6}|(?:qv[ob]|qr-|qg-|sg-|ha-|fg-)[\da-f]{8}|[\da-f]{15}$|[\da-f]{12}_h$|ovs-|ovn[\d-]|br-(?:int|tun)$|(?:genev|gre|stt)_sys|vxlan|vx-|antrea-)</var>
