@@ -180,7 +180,7 @@ func (x *assessor) notes() []string {
 			names[a.Unknown] = append(names[a.Unknown], a.Name)
 		}
 	}
-	notes := []string{}
+	notes := make([]string, 0, len(names))
 	for _, why := range sorted.Keys(names) {
 		notes = append(notes, fmt.Sprintf("Unknown, because %s: %s.", why, enumerate(names[why], maxNamed)))
 	}

@@ -56,7 +56,8 @@ func (p *printer) fleet(r *coverage.Report) {
 }
 
 func (p *printer) kinds(kinds []coverage.Summary) {
-	columns := []terminal.Column{{Title: "kind"}}
+	columns := make([]terminal.Column, 0, len(coverage.States)+2)
+	columns = append(columns, terminal.Column{Title: "kind"})
 	for _, state := range coverage.States {
 		columns = append(columns, terminal.Column{Title: state.Words(), Right: true, Optional: state == coverage.NotApplicable})
 	}

@@ -80,6 +80,8 @@ func TestEdits_AfterTheUsersChanges(t *testing.T) {
 	part := strings.TrimSuffix(added, emptyConf)
 	mine := own("", sysmon, "eventchannel", "")
 	crlf := strings.NewReplacer("\n", "\r\n").Replace
+	_, afterBegin, _ := strings.Cut(added, "\n")
+	beforeEnd, _, _ := strings.Cut(added, endMark)
 
 	for _, tc := range []struct{ name, text, undone, problem string }{
 		{name: "text around", text: "<!-- head -->\n" + added + mine, undone: "<!-- head -->\n" + emptyConf + mine},
@@ -88,8 +90,8 @@ func TestEdits_AfterTheUsersChanges(t *testing.T) {
 		{name: "edit", text: strings.Replace(added, ">no<", ">yes<", 1), problem: "lines 1 to 33: the added part was edited"},
 		{name: "text on the last line", text: strings.TrimSuffix(part, "\n") + emptyConf, problem: "was edited"},
 		{name: "twice", text: part + added, problem: "lines 1 to 66"},
-		{name: "no begin", text: added[strings.Index(added, "\n"):], problem: "line 33: the added part has lost"},
-		{name: "no end", text: added[:strings.Index(added, endMark)], problem: "line 1: the added part has lost"},
+		{name: "no begin", text: "\n" + afterBegin, problem: "line 33: the added part has lost"},
+		{name: "no end", text: beforeEnd, problem: "line 1: the added part has lost"},
 		{name: "nested", text: "<agent_config>\n" + part + "</agent_config>", problem: "line 2: the added part is inside"},
 		{name: "broken", text: added + "<agent_config>\n", problem: "line 36"},
 	} {

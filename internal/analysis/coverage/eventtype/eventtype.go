@@ -40,11 +40,12 @@ const (
 	PolicyScan
 
 	beforeSysmon Type = 31
-	lastSysmonID      = 29
-
-	// Count is higher than every type.
-	Count = beforeSysmon + lastSysmonID + 1
 )
+
+const lastSysmonID = 29
+
+// Count is higher than every type.
+const Count = beforeSysmon + lastSysmonID + 1
 
 // Sysmon returns the type of Sysmon's events with an id, or None if the id is unknown.
 func Sysmon(id int) Type {

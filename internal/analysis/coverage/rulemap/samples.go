@@ -235,11 +235,9 @@ func scriptSamples() []sample {
 	}
 }
 
-func moduleSamples() []sample {
-	all := []sample{
-		{of: eventtype.Inventory, decoder: "syscollector", isOpen: true},
-		{of: eventtype.PolicyScan, decoder: "sca", isOpen: true},
-	}
+func moduleSamples() (all []sample) {
+	all = append(all, sample{of: eventtype.Inventory, decoder: "syscollector", isOpen: true})
+	all = append(all, sample{of: eventtype.PolicyScan, decoder: "sca", isOpen: true})
 	for _, change := range []string{"new_entry", "integrity_changed", "deleted"} {
 		all = append(all, sample{of: eventtype.FileIntegrity, decoder: "syscheck_" + change, isOpen: true})
 	}
