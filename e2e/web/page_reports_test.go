@@ -173,7 +173,7 @@ func testNumbers(t *testing.T, o *office, admin *siteUser) {
 	xml := all - len(set.Sigma.Rules)
 	if set.Rules.Nodes <= len(set.Rules.Rules) {
 		t.Errorf("the tree has %d nodes for %d rules, so the test can't tell them apart", set.Rules.Nodes, xml)
-	} else if cells := `<td class="n">` + withCommas(xml) + `</td><td class="n">` + withCommas(all-xml) + `</td>`; strings.Count(admin.get("/page/rules").html, cells) != len(o.Nodes) {
+	} else if cells := `<td class="n">` + withCommas(all-xml) + `</td><td class="n">` + withCommas(xml) + `</td>`; strings.Count(admin.get("/page/rules").html, cells) != len(o.Nodes) {
 		t.Errorf("want %s for each node: %s", cells, admin.get("/page/rules").text())
 	}
 	expectView(t, admin.get("/page/rules/search"), 200, "Rules 1 to 40 of "+withCommas(all))
