@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	diskKiB         = 9 << 10 // size of the small file system, which must hold a new home
+	diskKiB         = 13 << 10 // size of the small file system, which must hold a new home
 	roomyKiB        = 64 << 10
 	fullAgents      = 60
 	cannotWriteLine = "The agent database cannot be written."

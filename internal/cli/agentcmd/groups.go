@@ -19,7 +19,7 @@ type Groups struct {
 	List    groupsListCmd    `cmd:"" default:"withargs" help:"List the groups with their agent and file counts."`
 	Add     groupsAddCmd     `cmd:"" help:"Add a group on the master."`
 	Set     groupsSetCmd     `cmd:"" help:"Make a group ephemeral, or ordinary again."`
-	Collect groupsCollectCmd `cmd:"" help:"Make a group's agents send the logs of Sysmon, PowerShell, Defender and auditd."`
+	Collect groupsCollectCmd `cmd:"" help:"Make a group send Sysmon, PowerShell, Defender and audit logs."`
 	Remove  groupsRemoveCmd  `cmd:"" help:"Remove a group and its files on the master. Its agents leave it."`
 }
 
