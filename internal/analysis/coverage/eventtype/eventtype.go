@@ -58,7 +58,7 @@ func Sysmon(id int) Type {
 // SysmonID returns the id of a type of Sysmon, or else 0.
 func (t Type) SysmonID() int { return max(int(t)-int(beforeSysmon), 0) }
 
-var names = [beforeSysmon]string{
+var names = [beforeSysmon + 1]string{
 	UnixLogin:           "logins",
 	AuditLogin:          "auditd's logins",
 	AuthLog:             "the authentication log",

@@ -89,6 +89,7 @@ func FuzzTimes(f *testing.F) {
 	seed, _ := Times{UnixLogin: now, Count - 1: 1}.MarshalText()
 	f.Add(seed)
 	f.Add([]byte("/wAAAAE="))
+	f.Add([]byte("HwAAAAE=")) // the number before those of Sysmon
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var first, second Times
 		if first.UnmarshalText(text) != nil {
