@@ -29,7 +29,7 @@ type Agent struct {
 // Facts is the input of Assess.
 type Facts struct {
 	Now         time.Time
-	Agents      []Agent // those that the Query selects and the user may read, by id
+	Agents      []Agent // the selected agents that the user may read, sorted by id
 	Rules       *rulemap.Map
 	Acceptances []Acceptance            // all
 	SeesGroup   func(group string) bool // the user may know the group's name and acceptances

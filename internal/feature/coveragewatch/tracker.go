@@ -107,7 +107,7 @@ func (t *tracker) update(s *survey) {
 	}
 }
 
-// recordOf returns the record of an agent, without what has expired.
+// recordOf returns the record of an agent, without its expired times.
 func (t *tracker) recordOf(h *agentapi.Host, now int64) *record {
 	r := t.records[h.ID]
 	name := agent.HashName(h.Name)

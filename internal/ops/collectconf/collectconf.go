@@ -12,7 +12,7 @@ import (
 	"testudo/internal/feature/filecheck"
 )
 
-// State says what has happened to a log.
+// State is the result of an edit for one log.
 type State string
 
 // The states.

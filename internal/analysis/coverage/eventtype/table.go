@@ -70,8 +70,8 @@ func (t *Table) Restore(rows []Row) {
 // TakeNews reports whether an agent has gained a type since the last call.
 func (t *Table) TakeNews() bool { return t.hasNews.Swap(false) }
 
-// Rows returns the first rows whose ids are above after, in the order of their ids. It drops what has
-// expired by now.
+// Rows returns up to limit rows with ids greater than after, sorted by id. It drops the times that
+// have expired by now.
 func (t *Table) Rows(now int64, after agent.ID, limit int) []Row {
 	var ids []agent.ID
 	for i := range t.shards {

@@ -26,7 +26,7 @@ type auditBuffers struct {
 // later ones they search only the record, so that the time doesn't grow with the square.
 const maxSearchedRecords = 32
 
-// readAudit offers each record of an audit event, then the event as a whole, and then what it implies.
+// readAudit offers each record of an audit event, then the whole event, then its implied processes and files.
 func (m *Matcher) readAudit() {
 	log := m.event.Log
 	if !strings.HasPrefix(log, "type=") && !strings.HasPrefix(log, "node=") {

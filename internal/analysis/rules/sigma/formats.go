@@ -231,7 +231,7 @@ func (m *Matcher) addDecoded() {
 	}
 }
 
-// addDetail adds a value to the current record, to those that the event implies, and to its alerts.
+// addDetail adds a value to the current record, the implied processes and the event's alerts.
 func (m *Matcher) addDetail(name, value string) {
 	if value != "" {
 		m.add(name, value)
