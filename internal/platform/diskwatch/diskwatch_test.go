@@ -42,6 +42,7 @@ func withDisk(t *testing.T, test func(*testing.T, *fakeDisk)) {
 		time.Sleep(time.Second / 2)
 		test(t, d)
 		d.delay.Store(0)
+		time.Sleep(healTime + 2*checkInterval) // Run leaves its probe behind while the disk counts as hung
 		stop()
 		<-stopped
 	})
