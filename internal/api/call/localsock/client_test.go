@@ -178,9 +178,12 @@ func TestCall_Serialised(t *testing.T) {
 		}
 		p.Send(first.Counter, "ok", "1")
 		second := p.Expect(cmdConfig)
+		if o := <-texts; o != (outcome{text: "1"}) {
+			t.Errorf("the first call: %+v", o)
+		}
 		p.Send(second.Counter, "ok", "2")
-		if a, b := <-texts, <-texts; a.text+b.text != "12" || a.err != nil || b.err != nil {
-			t.Errorf("%+v %+v", a, b)
+		if o := <-texts; o != (outcome{text: "2"}) {
+			t.Errorf("the second call: %+v", o)
 		}
 		calling.Wait()
 		_ = c.Close()
