@@ -13,9 +13,9 @@ import (
 // unreadable stands for the files of a directory that can't be read. The next check reports why.
 const unreadable sigmaimport.Digest = "unreadable"
 
-// ownsAny reports whether one of the files lies in the release's directory.
-func (s *state) ownsAny(paths []string) bool {
-	return s.Dir != "" && slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, s.Dir+"/") })
+// containsAny reports whether one of the files lies in dir.
+func containsAny(dir string, paths []string) bool {
+	return dir != "" && slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, dir+"/") })
 }
 
 // holdsBack reports whether an update would undo a rollback.
@@ -26,7 +26,7 @@ func (s *state) holdsBack(u *sigmaimport.Update) bool {
 // RollbackNote implements confighistory.Updater.
 func (r *Refresher) RollbackNote(paths []string) string {
 	s := r.current()
-	if !s.ownsAny(paths) || !r.cfg.Settings().IsUsed() {
+	if !containsAny(s.Dir, paths) || !r.cfg.Settings().IsUsed() {
 		return ""
 	}
 	return "The master leaves " + s.Dir + " like this until its URL has another release. " +
@@ -36,9 +36,12 @@ func (r *Refresher) RollbackNote(paths []string) string {
 // BeginRollback implements confighistory.Updater. It doesn't wait for an update, because that needs the
 // history, which the caller has locked.
 func (r *Refresher) BeginRollback(ctx context.Context, paths []string) (done func(), _ error) {
-	_ = r.load(ctx) // without the state, the master makes no update
-	s := r.current()
-	if !s.ownsAny(paths) {
+	settings := r.cfg.Settings()
+	if err := r.load(ctx); err != nil && settings.IsUsed() && containsAny(settings.Dir(), paths) {
+		return nil, fmt.Errorf("the next update of the Sigma rules would undo the rollback; "+
+			"repeat the command once their table can be read, or remove 'sigma' from the settings: %w", err)
+	}
+	if !containsAny(r.current().Dir, paths) {
 		return func() {}, nil
 	}
 	if !r.writing.TryLock() {

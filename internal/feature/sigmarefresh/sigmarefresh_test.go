@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/testkit/check"
 )
 
@@ -247,6 +248,26 @@ func TestRollback_LastsUntilTheNextRelease(t *testing.T) {
 	f.publish(release("abcde"))
 	f.wantFiles(dir, release("abcde"))
 	f.wantNote("5 active")
+}
+
+// The next update would undo a rollback that the table doesn't record.
+func TestRollback_IsRefusedWhileTheTableCannotBeRead(t *testing.T) {
+	f := newFixture(t)
+	f.publish(release("abc"))
+	f.restart()
+	check.Must(t, f.home.Remove(Table.Path()), f.home.MkdirAll(Table.Path(), 0o750))
+	f.cfg.Store = ledger.NewTables(ledger.Config{Home: f.home, IsMaster: true, Health: f.cfg.Health}).Store(Table)
+	downloaded := []string{dir + "/rules/a.yml"}
+
+	if _, err := f.BeginRollback(t.Context(), downloaded); err == nil || !strings.Contains(err.Error(), "remove 'sigma'") {
+		t.Errorf("a rollback of the release: %v", err)
+	}
+	_, err := f.BeginRollback(t.Context(), []string{"etc/rules/local.xml"})
+	check.Must(t, err)
+
+	f.settings.URL = config.SecretURL{}
+	_, err = f.BeginRollback(t.Context(), downloaded)
+	check.Must(t, err)
 }
 
 func TestRollback_OfAChoiceEndsByItself(t *testing.T) {
