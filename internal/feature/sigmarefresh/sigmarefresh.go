@@ -37,7 +37,8 @@ type Settings struct {
 	Ruleset ruleset.Settings
 }
 
-// digest identifies the settings that decide what is installed. It is the same in every home.
+// digest returns a hash of the settings that select the rules. It leaves out the home's path, so
+// that it stays the same after a failover.
 func (s Settings) digest() string {
 	text := fmt.Appendf(nil, "%q %q %q %q %q %d %q",
 		s.URL.Reveal(), filepath.Base(s.URLFile), s.Name, s.Level, s.Status, s.MinRules, s.Ruleset.RuleExcludes)

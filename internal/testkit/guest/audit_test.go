@@ -55,7 +55,7 @@ var standIns = []struct{ tactic, technique, command string }{
 	{"discovery by a service", "T1033", "sudo systemd-run --wait --uid www-data whoami"},
 }
 
-// TestAudit runs auditd with our rules. The node reads the logs of its own machine, in an agent's place.
+// TestAudit runs auditd with our rules. There is no agent: the node reads the local audit log itself.
 func TestAudit(t *testing.T) {
 	requireTools(t)
 	payload := t.TempDir()

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// Review is the Report of an update that nobody watches, with the facts by which to judge it.
+// Review extends Report with the counts that decide whether an automatic update is installed.
 type Review struct {
 	*Report
 	Withheld []Withheld
