@@ -106,8 +106,7 @@ func (c *component) synchronise(s *session, subject, action, args string) string
 }
 
 // compare checks the agent's checksum of the key range from begin to end, and returns the
-// reply. It always reads the rows. Wazuh skips reading them if the agent's checksum matched
-// last time, and so never notices rows that have been lost since.
+// reply.
 func (c *component) compare(s *session, begin, end, agentSum string) string {
 	sum, rows, unknown := c.checksum(s, text(begin), text(end))
 	switch {

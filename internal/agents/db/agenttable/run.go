@@ -40,45 +40,50 @@ func HasVerb(verb string) bool { return lookup(verb) != nil }
 type verb struct {
 	subject string // the verb's name in syntax error replies
 	run     func(s *session, args string) (reply string)
+	sync    *component // nil unless the verb synchronises rows
 }
 
-var verbs = map[string]*verb{
-	"syscheck":           {"Syscheck", allFIM.runFIM},
-	"fim_file":           {"Syscheck", files.runFIM},
-	"fim_registry":       {"Syscheck", registry.runFIM},
-	"fim_registry_key":   {"Syscheck", registryKeys.runFIM},
-	"fim_registry_value": {"Syscheck", registryValues.runFIM},
+func fimVerb(c *component) *verb { return &verb{subject: "Syscheck", run: c.runFIM, sync: c} }
 
-	"rootcheck": {"Rootcheck", runRootcheck},
-	"sca":       {"DB", runSCA},
-	"ciscat":    {"DB", runCISCAT},
+func syncVerb(t *table) *verb { return &verb{subject: syncSubject, run: t.runSync, sync: t.sync} }
+
+var verbs = map[string]*verb{
+	"syscheck":           fimVerb(allFIM),
+	"fim_file":           fimVerb(files),
+	"fim_registry":       fimVerb(registry),
+	"fim_registry_key":   fimVerb(registryKeys),
+	"fim_registry_value": fimVerb(registryValues),
+
+	"rootcheck": {subject: "Rootcheck", run: runRootcheck},
+	"sca":       {subject: "DB", run: runSCA},
+	"ciscat":    {subject: "DB", run: runCISCAT},
 	"vuln_cves": findings,
 
-	"dbsync":                        {"DB", runDBSync},
-	"syscollector_osinfo":           {syncSubject, systems.runSync},
-	"syscollector_hwinfo":           {syncSubject, hardware.runSync},
-	"syscollector_packages":         {syncSubject, packages.runSync},
-	"syscollector_hotfixes":         {syncSubject, hotfixes.runSync},
-	"syscollector_processes":        {syncSubject, processes.runSync},
-	"syscollector_ports":            {syncSubject, ports.runSync},
-	"syscollector_network_iface":    {syncSubject, interfaces.runSync},
-	"syscollector_network_protocol": {syncSubject, protocols.runSync},
-	"syscollector_network_address":  {syncSubject, addresses.runSync},
+	"dbsync":                        {subject: "DB", run: runDBSync},
+	"syscollector_osinfo":           syncVerb(systems),
+	"syscollector_hwinfo":           syncVerb(hardware),
+	"syscollector_packages":         syncVerb(packages),
+	"syscollector_hotfixes":         syncVerb(hotfixes),
+	"syscollector_processes":        syncVerb(processes),
+	"syscollector_ports":            syncVerb(ports),
+	"syscollector_network_iface":    syncVerb(interfaces),
+	"syscollector_network_protocol": syncVerb(protocols),
+	"syscollector_network_address":  syncVerb(addresses),
 
-	"syscollector_users":              {syncSubject, users.runSync},
-	"syscollector_groups":             {syncSubject, userGroups.runSync},
-	"syscollector_browser_extensions": {syncSubject, extensions.runSync},
-	"syscollector_services":           {syncSubject, services.runSync},
+	"syscollector_users":              syncVerb(users),
+	"syscollector_groups":             syncVerb(userGroups),
+	"syscollector_browser_extensions": syncVerb(extensions),
+	"syscollector_services":           syncVerb(services),
 
-	"osinfo":   {"DB", runOSInfo},
-	"package":  {"DB", runPackage},
-	"hotfix":   {"DB", runHotfix},
-	"hardware": {"DB", hardwareScan.run},
-	"process":  {"DB", processScan.run},
-	"port":     {"DB", portScan.run},
-	"netinfo":  {"DB", interfaceScan.run},
-	"netproto": {"DB", protocolScan.run},
-	"netaddr":  {"DB", addressScan.run},
+	"osinfo":   {subject: "DB", run: runOSInfo},
+	"package":  {subject: "DB", run: runPackage},
+	"hotfix":   {subject: "DB", run: runHotfix},
+	"hardware": {subject: "DB", run: hardwareScan.run},
+	"process":  {subject: "DB", run: processScan.run},
+	"port":     {subject: "DB", run: portScan.run},
+	"netinfo":  {subject: "DB", run: interfaceScan.run},
+	"netproto": {subject: "DB", run: protocolScan.run},
+	"netaddr":  {subject: "DB", run: addressScan.run},
 }
 
 // syncPrefix starts the verbs that synchronise an inventory table, and syncSubject names
@@ -89,7 +94,7 @@ const (
 )
 
 // findings is the verb for the table of vulnerabilities.
-var findings = &verb{"vuln_cves", runVulnerabilities}
+var findings = &verb{subject: "vuln_cves", run: runVulnerabilities}
 
 // unknownComponent is returned by lookup for an unknown verb that starts with "syscoll".
 // Such a verb gets a different error reply than other unknown verbs.

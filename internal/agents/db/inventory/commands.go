@@ -50,7 +50,7 @@ func (s *Store) post(ctx context.Context, id agent.ID, text string) error {
 			f.queue = append(f.queue, c)
 			s.addLocked(f, c)
 			s.applyLocked(f, check)
-			s.announceCommand(id, text, Written)
+			s.announceCommand(f, text)
 			return nil
 		}
 		f.awaited = f.locked
@@ -111,6 +111,10 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	if c.arrived.Before(f.failure.retryAt) {
 		return "", f.failure.err
 	}
+	global, isGlobal := agenttable.ParseGlobalCheck(text)
+	if isGlobal && s.isRepeat(f, global) {
+		return "ok ", nil
+	}
 	if check.Writes() {
 		s.forgetResults(f)
 	}
@@ -118,9 +122,14 @@ func (s *Store) Query(ctx context.Context, id agent.ID, text string) (reply stri
 	// an agent could make every query read its whole table.
 	fillsCache := check.IsQuery() && f.db == nil
 	err = s.attempt(ctx, f, func() (err error) {
-		if err = s.catchUp(ctx, f); err == nil {
-			reply, err = s.runAndAnnounce(f, c)
+		if err = s.catchUp(ctx, f); err != nil {
+			return err
 		}
+		if isGlobal {
+			reply, err = s.runCheck(f, c, global)
+			return err
+		}
+		reply, err = s.runAndAnnounce(f, c)
 		if err == nil && fillsCache && strings.HasPrefix(reply, "ok") {
 			err = s.cacheResults(f)
 		}

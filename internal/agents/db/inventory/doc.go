@@ -8,7 +8,7 @@
 // [Store.Query] leaves its transaction open. A background writer commits a little
 // later. A command stays in memory until it is committed, so it can run again after a
 // rollback. All other methods commit before they return. During a policy scan, Query
-// takes the previous results from a cache and needs no file.
+// takes the previous results from a cache and needs no file. Neither does it for an unchanged checksum.
 //
 // The first request for a missing database creates it, and the first request for one
 // that is older than Options.Release upgrades it. The number of open files is limited:

@@ -29,45 +29,33 @@ type Observer func(agent.ID, agenttable.Parts, Effect)
 // Observe sets the Store's only Observer. nil removes it.
 func (s *Store) Observe(o *Observer) { s.observer.Store(o) }
 
-func (s *Store) announce(id agent.ID, parts agenttable.Parts, e Effect) {
+// announce passes a change to the Observer, and to the file's matches.
+func (s *Store) announce(f *file, parts agenttable.Parts, e Effect) {
+	if e != Verified {
+		f.changed.Or(uint32(parts))
+	}
 	if observe := s.observer.Load(); observe != nil {
-		(*observe)(id, parts, e)
+		(*observe)(f.id, parts, e)
 	}
 }
 
-func (s *Store) announceCommand(id agent.ID, text string, e Effect) {
-	if s.observer.Load() != nil && !strings.HasPrefix(text, "sca query") {
-		s.announce(id, agenttable.PartsOf(text), e)
+// invalidate announces a change of a locked file that no command has made, and empties the file's caches.
+func (s *Store) invalidate(f *file, parts agenttable.Parts, e Effect) {
+	f.matches = nil
+	s.forgetResults(f)
+	s.announce(f, parts, e)
+}
+
+func (s *Store) announceCommand(f *file, text string) {
+	if !strings.HasPrefix(text, "sca query") {
+		s.announce(f, agenttable.PartsOf(text), Written)
 	}
 }
 
 // runAndAnnounce is like run, for a command that wasn't announced when it was queued.
 func (s *Store) runAndAnnounce(f *file, c command) (string, error) {
-	_, args, _ := strings.Cut(c.text, " ")
-	if s.observer.Load() == nil || !strings.HasPrefix(args, "integrity_check_global ") {
-		s.announceCommand(f.id, c.text, Written)
-		return s.run(f, c)
-	}
-
-	before := f.writtenRows()
-	reply, err := s.run(f, c)
-	effect := Written
-	if reply == "ok " && f.writtenRows() == before+1 { // the one row is the record of the check
-		effect = Verified
-	}
-	s.announceCommand(f.id, c.text, effect)
-	return reply, err
-}
-
-// writtenRows returns how many rows the connection of the open transaction has written, or 0 after an error.
-func (f *file) writtenRows() (rows int64) {
-	_ = f.tx.Do(func(c *sqlitedb.Conn) error {
-		return sqlitedb.Select(c, "SELECT total_changes()", func(row *sqlitedb.Stmt) error {
-			rows = row.ColumnInt64(0)
-			return nil
-		})
-	})
-	return rows
+	s.announceCommand(f, c.text)
+	return s.run(f, c)
 }
 
 // Peek is like Read, but doesn't call fn if the agent has no database. It reads a closed file through a

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,6 +38,11 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 	timed, cancel := context.WithTimeout(ctx, s.o.Timeout)
 	defer cancel()
 	err := s.withDB(timed, id, func(ctx context.Context, f *file) error {
+		if strings.Contains(strings.ToLower(statement), "sync_info") {
+			if err := s.commitRepeats(ctx, f); err != nil {
+				return err
+			}
+		}
 		// Try a read-only connection first. It detects every write, however the
 		// statement is phrased.
 		err := f.db.Read(ctx, run)
@@ -46,8 +52,7 @@ func (s *Store) SQL(ctx context.Context, id agent.ID, statement string) ([]byte,
 		if !s.o.Writable && !routineWrite.MatchString(statement) {
 			return ErrWriteRefused
 		}
-		s.forgetResults(f)
-		s.announce(id, agenttable.AllParts, Written)
+		s.invalidate(f, agenttable.AllParts, Written)
 		return f.db.Write(ctx, run)
 	})
 	if err != nil {
@@ -80,8 +85,7 @@ func (s *Store) Import(ctx context.Context, id agent.ID, parts agenttable.Parts,
 		if f.isReadOnly() {
 			return errReadOnly
 		}
-		s.forgetResults(f)
-		s.announce(id, parts, Written)
+		s.invalidate(f, parts, Written)
 		return f.db.Write(ctx, func(c *sqlitedb.Conn) error { return parts.Import(c, v, rows) })
 	})
 	return v, err

@@ -69,7 +69,7 @@ func (s *Store) remove(f *file) Removal {
 	queued := s.drop(f)
 	s.closeFile(f)
 	f.stamp = nil
-	s.announce(f.id, agenttable.AllParts, Deleted)
+	s.invalidate(f, agenttable.AllParts, Deleted)
 	s.mu.Lock()
 	s.clearFailureLocked(f)
 	s.mu.Unlock()

@@ -51,6 +51,15 @@ func (s *Store) saveStamp(f *file) {
 	}
 }
 
+// isAsLeft reports whether a locked file is as its last use has left it, as far as its stamp tells.
+func (s *Store) isAsLeft(f *file) bool {
+	if f.stamp == nil { // a transaction is open, unless the last use has failed
+		return f.tx != nil
+	}
+	now, exists := readStamp(s.path(f.id))
+	return exists && (now == *f.stamp || *f.stamp == stamp{})
+}
+
 // checkStamp warns if another program has deleted or changed a locked file since its
 // last use. It then discards the cached results.
 func (s *Store) checkStamp(f *file) {
@@ -61,14 +70,12 @@ func (s *Store) checkStamp(f *file) {
 	f.stamp = nil
 	switch now, exists := readStamp(s.path(f.id)); {
 	case isOpen && now.inode != was.inode: // no warning needed: sqlitedb rebuilds the file and logs it
-		s.announce(f.id, agenttable.AllParts, Written)
+		s.invalidate(f, agenttable.AllParts, Written)
 	case !isOpen && !exists:
-		s.forgetResults(f)
-		s.announce(f.id, agenttable.AllParts, Deleted)
+		s.invalidate(f, agenttable.AllParts, Deleted)
 		s.o.Log.Warn("The database of an agent was deleted; its inventory is missing until the agent sends it again.", "file", s.path(f.id))
 	case was != stamp{} && now != was:
-		s.forgetResults(f)
-		s.announce(f.id, agenttable.AllParts, Written)
+		s.invalidate(f, agenttable.AllParts, Written)
 		s.o.Log.Warn("The database of an agent was changed by another program; its earlier inventory may be lost.", "file", s.path(f.id))
 	}
 }

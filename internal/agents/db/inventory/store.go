@@ -115,6 +115,8 @@ type Store struct {
 type file struct {
 	id agent.ID
 
+	changed atomic.Uint32 // the agenttable.Parts that may have changed since the last expireMatches
+
 	// Guarded by Store.mu.
 	locked     bool
 	unlocked   wakeup.Broadcast
@@ -136,6 +138,7 @@ type file struct {
 	taken     []command          // uncommitted commands from queue, in order
 	ran       int                // how many commands of taken have run in tx
 	stamp     *stamp             // nil if the file isn't known to exist, or is in use
+	matches   []match            // at most one for each component
 }
 
 // isReadOnly reports whether the open database is too new, or too old and can't be upgraded.

@@ -88,6 +88,9 @@ func (s *Store) catchUp(ctx context.Context, f *file) error {
 	if err := s.begin(ctx, f); err != nil {
 		return err
 	}
+	if err := f.recordRepeats(); err != nil {
+		return err
+	}
 	s.take(f)
 	for began := time.Now(); f.ran < len(f.taken); {
 		c := &f.taken[f.ran]
@@ -200,6 +203,7 @@ func (s *Store) rollback(f *file) {
 func (s *Store) drop(f *file) int {
 	s.rollback(f)
 	s.take(f)
+	f.matches = nil // they may have counted rows that were never committed
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.forgetResultsLocked(f)

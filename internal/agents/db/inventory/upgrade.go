@@ -78,6 +78,7 @@ func (s *Store) makeCurrent(ctx context.Context, f *file, db *sqlitedb.DB) error
 	switch err := s.upgrade(ctx, db, f.version, wanted); {
 	case err == nil:
 		f.version = wanted
+		f.matches = nil // an upgrade may replace the rows' checksums
 	case sqlitedb.IsBroken(err):
 		return err
 	case f.version.IsWritable():
@@ -219,9 +220,8 @@ func (s *Store) closeIfUnusable(ctx context.Context, f *file, cause error) bool 
 		return false
 	}
 	s.closeFile(f)
-	s.forgetResults(f)
 	f.stamp = nil
-	s.announce(f.id, agenttable.AllParts, Written)
+	s.invalidate(f, agenttable.AllParts, Written)
 	if damaged {
 		aside := s.path(f.id) + damagedSuffix
 		if err := sqlitedb.Rename(s.path(f.id), aside); err != nil {

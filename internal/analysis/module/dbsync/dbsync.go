@@ -79,7 +79,7 @@ type message struct {
 	data      cjson.Value
 }
 
-const checkPrefix = "integrity_check_"
+const checkPrefix, saveVerb = "integrity_check_", "save2"
 
 // Decode implements module.Decoder. No synchronisation message goes on to the rules.
 func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err error) {
@@ -91,7 +91,7 @@ func (d *Decoder) Decode(ctx context.Context, e *event.Event) (toRules bool, err
 	if len(d.buffer) > maxMessage {
 		return false, errLongQuery
 	}
-	if strings.HasPrefix(m.verb, checkPrefix) {
+	if m.verb != saveVerb { // an agent repeats "integrity_clear" too, which a query answers from memory
 		return false, d.check(ctx, m, string(d.buffer))
 	}
 	if err := d.env.Database.Post(ctx, string(d.buffer)); err != nil {
@@ -127,7 +127,7 @@ func (d *Decoder) parse(e *event.Event) (message, error) {
 func verbOf(kind string) string {
 	switch kind {
 	case "state":
-		return "save2"
+		return saveVerb
 	case "integrity_clear":
 		return kind
 	}

@@ -73,7 +73,7 @@ func TestDecode(t *testing.T) {
 			name: "row", message: messageOf("syscollector_ports", "state", `{"agent_id": "002", "n": 1.0}`),
 			want: []string{`post agent 001 syscollector_ports save2 {"agent_id":"002","n":1}`},
 		},
-		{name: "clear", message: messageOf("fim_file", "integrity_clear", `{"id":1}`), want: []string{`post agent 001 fim_file integrity_clear {"id":1}`}},
+		{name: "clear", message: messageOf("fim_file", "integrity_clear", `{"id":1}`), answer: "ok ", want: []string{`query agent 001 fim_file integrity_clear {"id":1}`}},
 		{name: "equal range", message: messageOf("fim_file", check, sentRange), answer: "ok ", want: []string{"query agent 001 fim_file" + query}},
 		{
 			name: "different range", message: messageOf("fim_registry_key", check, sentRange), answer: "ok checksum_fail",
