@@ -89,13 +89,12 @@ func (s *Store) DeleteFormerHolder(ctx context.Context, key agent.Key) error {
 }
 
 func (t *tx) deleteAgent(id agent.ID) error {
-	t.labelsChanged = true
 	if err := t.exec("DELETE FROM agent WHERE id = ?1", int64(id)); err != nil {
 		return err
 	}
 	t.noteRemoval(id)
 	t.remove(id)
-	t.invalidateGroupsHash()
+	t.noteRegrouping(id)
 	return nil
 }
 

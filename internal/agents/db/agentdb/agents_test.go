@@ -134,28 +134,37 @@ func TestUpdateData_Manager(t *testing.T) {
 	}
 }
 
-func TestLabelsEpoch_GrowsOnlyWithChanges(t *testing.T) {
+func TestLabelsEpoch_ChangesOnlyForTheChangedAgents(t *testing.T) {
 	s, ctx := start(t), t.Context()
 	insert(t, s, 2)
 	report := func(labels string) func() error {
 		return func() error { return s.UpdateData(ctx, with(fullData(1), func(d *Data) { d.Labels = &labels })) }
 	}
+	epochs := func() [2]uint32 { return [...]uint32{s.LabelsEpoch(1), s.LabelsEpoch(2)} }
 	for _, step := range []struct {
-		name  string
-		do    func() error
-		grows bool
+		name    string
+		do      func() error
+		changes [2]bool
 	}{
-		{"first labels", report("a:1"), true},
-		{"keep-alive", report("a:1"), false},
-		{"no labels", report(""), true},
+		{"first labels", report("a:1"), [2]bool{true, false}},
+		{"keep-alive", report("a:1"), [2]bool{}},
+		{"no labels", report(""), [2]bool{true, false}},
 		{"report of a worker", func() error {
 			return s.SetSyncInfo(ctx, []byte(`[{"id":2,"name":"a","connection_status":"active","group_config_status":"synced","labels":[{"id":2,"key":"k","value":"v"}]}]`))
-		}, true},
-		{"removal", func() error { return s.DeleteAgent(ctx, 2) }, true},
+		}, [2]bool{false, true}},
+		{"bulk change", func() error {
+			return s.write(ctx, true, func(t *tx) error {
+				t.reloadRoster()
+				return nil
+			})
+		}, [2]bool{true, true}},
+		{"removal", func() error { return s.DeleteAgent(ctx, 2) }, [2]bool{false, true}},
 	} {
-		before := s.LabelsEpoch()
-		if err := step.do(); err != nil || s.LabelsEpoch() > before != step.grows {
-			t.Errorf("%s: the epoch went from %d to %d; error %v", step.name, before, s.LabelsEpoch(), err)
+		before := epochs()
+		err := step.do()
+		after := epochs()
+		if changes := [...]bool{after[0] != before[0], after[1] != before[1]}; err != nil || changes != step.changes {
+			t.Errorf("%s: the epochs went from %d to %d; error %v", step.name, before, after, err)
 		}
 	}
 }

@@ -72,7 +72,7 @@ func (t *tx) insertAgents(all []NewAgent) error {
 			id: a.ID, name: a.Name, hasIP: a.IP != nil, ip: orEmpty(a.IP), node: unknownNode, group: orEmpty(a.Group), grouped: hashes[i] != nil,
 			status: agent.NeverConnected, keepalive: nullTime, addedAt: a.DateAdd, key: HashKey(orEmpty(a.InternalKey)),
 		})
-		t.invalidateGroupsHash()
+		t.noteRegrouping(a.ID)
 	})
 	if err != nil {
 		return err

@@ -156,7 +156,7 @@ func (t *tx) replaceLabels(id agent.ID, text string) error {
 
 // deleteLabels deletes all of an agent's labels. Each change of labels starts with it.
 func (t *tx) deleteLabels(id agent.ID) error {
-	t.labelsChanged = true
+	t.relabelled = append(t.relabelled, id)
 	return t.exec("DELETE FROM labels WHERE id = ?1", int64(id))
 }
 

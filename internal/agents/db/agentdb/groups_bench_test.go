@@ -54,7 +54,7 @@ func markAllGroupsPending(b *testing.B, s *Store) {
 	b.Helper()
 	check.Must(b, s.write(b.Context(), false, func(t *tx) error {
 		t.reloadRoster()
-		t.invalidateGroupsHash()
+		t.noteRegrouping(1)
 		return t.exec("UPDATE agent SET group_sync_status = 'syncreq' WHERE id > 0")
 	}))
 }

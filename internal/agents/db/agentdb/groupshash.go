@@ -251,6 +251,6 @@ func (t *tx) writeGroupText(id agent.ID, text, sync string) error {
 			}
 		}
 	}
-	t.invalidateGroupsHash()
+	t.noteRegrouping(id)
 	return nil
 }

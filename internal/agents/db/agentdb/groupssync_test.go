@@ -334,7 +334,7 @@ func TestRecalculateGroupHashes_Repairs(t *testing.T) {
 	apply(t, s, assignments(recalculateBatch+5, 2, 0))
 	check.Must(t, s.write(t.Context(), false, func(tx *tx) error {
 		tx.reloadRoster()
-		tx.invalidateGroupsHash()
+		tx.noteRegrouping(1)
 		return tx.exec("UPDATE agent SET `group` = 'wrong', group_hash = CASE id % 2 WHEN 0 THEN 'x' END WHERE id % 700 = 1 OR id % 700 = 2")
 	}))
 	check.Must(t, s.RecalculateGroupHashes(t.Context()))

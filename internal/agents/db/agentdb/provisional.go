@@ -68,7 +68,7 @@ func (t *tx) enrolProvisional(a NewAgent) error {
 	}
 	if a.Group != nil {
 		r.group = *a.Group
-		t.invalidateGroupsHash()
+		t.noteRegrouping(a.ID)
 	}
 	if err := t.assignCommitted(a.ID); err != nil {
 		return err

@@ -34,10 +34,6 @@ func (s *Store) Labels(ctx context.Context, id agent.ID) (Page, error) {
 	return s.rows(ctx, "SELECT id, key, value FROM labels WHERE id = ?1 ORDER BY key", int64(id))
 }
 
-// LabelsEpoch returns a number that grows whenever the labels or groups of any agent may have
-// changed. Bulk changes, such as a restore, count as changes of groups.
-func (s *Store) LabelsEpoch() uint64 { return s.labelsEpoch.Load() + s.groupsEpoch.Load() }
-
 // FindAgent returns a page with the ids of the agents that have the given name and were
 // registered with the address ip or with a network "ip/…".
 func (s *Store) FindAgent(ctx context.Context, name, ip string) (Page, error) {
@@ -140,7 +136,7 @@ func (s *Store) SQL(ctx context.Context, statement string, write bool) (Page, er
 			return emptyJournal(c) // the statement may have changed or dropped the table
 		}, func(c *sqlitedb.Conn) {
 			s.journal.clear()
-			s.groupsEpoch.Add(1)
+			s.noteBulkChange()
 			s.reloadAfterWrite(c, setsOnlyStates(statement))
 			if lower := strings.ToLower(statement); strings.Contains(lower, "belongs") || strings.Contains(lower, "group") {
 				s.roster.setConsistent(false)

@@ -45,7 +45,7 @@ func (s *Store) refill(ctx context.Context, path string) error {
 		}
 		return emptyJournal(c)
 	})
-	s.groupsEpoch.Add(1)
+	s.noteBulkChange()
 	s.replacedSignal.notify() // makes package reconcile restore empty groups and the manager's row
 	return errors.Join(err, db.Close())
 }

@@ -201,10 +201,11 @@ func (s *Store) publish(t *tx) {
 	if t.groupsChanged {
 		s.groupsEpoch.Add(1)
 	}
-	if t.labelsChanged || t.reload {
-		s.labelsEpoch.Add(1)
+	for _, id := range t.relabelled {
+		s.labelEpochs.of(id).Add(1)
 	}
 	if t.reload {
+		s.noteBulkChange()
 		s.reloadAfterWrite(t.c, false)
 		s.infoSignal.notify()
 		s.groupsSignal.notify()

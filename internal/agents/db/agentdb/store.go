@@ -108,7 +108,7 @@ type Store struct {
 
 	roster                   *roster
 	groupsEpoch              atomic.Uint64 // grows whenever the groups of an agent may have changed
-	labelsEpoch              atomic.Uint64 // see LabelsEpoch
+	labelEpochs              labelEpochs
 	groupsAdded, groupsTried atomic.Uint64 // calls of InsertGroup: all, and those before the last StoreWaiting
 	journal                  *journal
 	hashCache                hashCache // the last result of GroupsHash
@@ -250,7 +250,7 @@ func (s *Store) reopen(ctx context.Context, replace func() error) error {
 	}
 	// Call load even if replace failed, so that the store stays usable.
 	s.cursor = 0
-	s.groupsEpoch.Add(1)
+	s.noteBulkChange()
 	return errors.Join(err, s.load(ctx))
 }
 

@@ -27,7 +27,7 @@ type tx struct {
 	lists          map[string]*groupList // the results of storableList
 	removals       []removedagents.Agent // see noteRemoval
 	groupsChanged  bool                  // the global group hash may have changed
-	labelsChanged  bool                  // see Store.LabelsEpoch
+	relabelled     []agent.ID            // their labels or groups may have changed; see Store.LabelsEpoch
 	reload         bool                  // reload all in-memory records after the commit
 
 	lease     ledger.Lease    // nil unless this is an elected master
@@ -49,7 +49,8 @@ func (t *tx) reset() {
 	t.waiting, t.lists = nil, nil
 	t.removals = nil
 	t.records = t.records[:0]
-	t.groupsChanged, t.labelsChanged, t.reload = false, false, false
+	t.relabelled = nil
+	t.groupsChanged, t.reload = false, false
 	t.lease, t.termOver = t.s.lease()
 	t.groupRows = nil
 	t.journal.reset(t.s.journal.lastNumber)
@@ -121,8 +122,11 @@ func (t *tx) add(r record) {
 // remove records that an agent was deleted.
 func (t *tx) remove(id agent.ID) { t.changed[id] = -1 }
 
-// invalidateGroupsHash discards the cached global group hash after the commit.
-func (t *tx) invalidateGroupsHash() { t.groupsChanged = true }
+// noteRegrouping discards the cached global group hash and the agent's cached labels after the commit.
+func (t *tx) noteRegrouping(id agent.ID) {
+	t.groupsChanged = true
+	t.relabelled = append(t.relabelled, id)
+}
 
 // reloadRoster makes the writer reload all records after the commit. Tests use it after
 // changing rows without edit, add or remove.

@@ -21,9 +21,9 @@ type LabelOptions struct {
 	Groups     bool          // add the agent's groups, by which the indexer selects an index
 	Log        *slog.Logger  // nil disables logging
 
-	// Epoch returns a number that changes whenever labels or groups do. While it stays the same,
-	// cached labels outlive MaxAge. It is nil if the database can't tell.
-	Epoch func() uint64
+	// Epoch returns a number that changes whenever an agent's labels or groups do. While it stays
+	// the same, cached labels outlive MaxAge. It is nil if the database can't tell.
+	Epoch func(agent.ID) uint32
 	// LastGroups returns the groups of a removed agent, whose events may still wait in the spool.
 	// It may be nil.
 	LastGroups func(agent.ID, agent.NameHash) (groups []string, isRemoved bool)
@@ -59,7 +59,7 @@ type LabelCache struct {
 type cachedLabels struct {
 	labels *alert.Labels
 	read   time.Time
-	epoch  uint64 // from before the labels were read
+	epoch  uint32 // from before the labels were read
 	isNew  bool   // the agent had no labels, because its first keep-alive wasn't stored yet
 }
 
@@ -81,9 +81,13 @@ func (c *LabelCache) Labels(agentID string, now time.Time) *alert.Labels {
 	if c.db == nil || len(agentID) > maxID {
 		return nil
 	}
-	var epoch uint64
+	id, err := strconv.ParseUint(agentID, 10, 31)
+	if err != nil {
+		return nil // not a valid id; local programs can send anything
+	}
+	var epoch uint32
 	if c.o.Epoch != nil {
-		epoch = c.o.Epoch()
+		epoch = c.o.Epoch(agent.ID(id))
 	}
 	found, known := c.agents.Load(agentID)
 	var old *cachedLabels
@@ -103,10 +107,6 @@ func (c *LabelCache) Labels(agentID string, now time.Time) *alert.Labels {
 	// implausibly far away, the clock was set back, so query anyway.
 	if left := time.Duration(c.retryAt.Load() - now.UnixNano()); left > 0 && left <= 2*timeoutRetryTime {
 		return old.labels
-	}
-	id, err := strconv.ParseUint(agentID, 10, 31)
-	if err != nil {
-		return nil // not a valid id; local programs can send anything
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), queryTime)
 	defer cancel()

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/event"
+	"testudo/internal/installation/agent"
 )
 
 // fakeDatabase returns a fixed answer or error and records the requests.
@@ -57,11 +58,11 @@ func TestLabels_Own(t *testing.T) {
 }
 
 func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
-	db, epoch := &fakeDatabase{answer: `[{"key":"\"a\"","value":"1"}]`}, uint64(0)
-	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func() uint64 { return epoch }})
+	db, epoch := &fakeDatabase{answer: `[{"key":"\"a\"","value":"1"}]`}, uint32(0)
+	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func(agent.ID) uint32 { return epoch }})
 	for _, step := range []struct {
 		second   int64
-		epoch    uint64
+		epoch    uint32
 		requests int
 	}{{100, 0, 1}, {200, 0, 1}, {201, 1, 2}, {205, 2, 2}, {212, 2, 3}, {300, 2, 3}} {
 		epoch = step.epoch
@@ -74,8 +75,8 @@ func TestLabels_ReadsAgainOnlyAfterAChange(t *testing.T) {
 
 // An agent's first alert can precede its first keep-alive, which has its address and labels.
 func TestLabels_NewAgent(t *testing.T) {
-	db, epoch, now := &fakeDatabase{answer: `[]`}, uint64(0), time.Unix(100, 0)
-	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func() uint64 { return epoch }})
+	db, epoch, now := &fakeDatabase{answer: `[]`}, uint32(0), time.Unix(100, 0)
+	c := NewLabelCache(db, LabelOptions{MaxAge: 10 * time.Second, Epoch: func(agent.ID) uint32 { return epoch }})
 	c.Labels("001", now)
 	c.Labels("001", now)
 	db.answer, epoch = `[{"key":"\"a\"","value":"1"}]`, 1
