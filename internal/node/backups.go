@@ -22,7 +22,7 @@ func newBackups(b *base) *backups {
 		Home:     b.home,
 		Settings: b.cfg.DailyBackup,
 		Save:     b.options.BackUp,
-		Pacer:    &b.backgroundPacer,
+		Pacer:    &b.upkeepPacer,
 		Log:      b.taskLog("Backup"),
 	})
 	s.show(snapshotOf("backup", s.keeper.Status))

@@ -67,11 +67,12 @@ type base struct {
 
 	balancers export.Checks
 
-	pacer           throttle.Pacer      // shared by searches and scans
-	backgroundPacer throttle.Pacer      // shared by indexing and the daily work
-	alertIndex      *alertindex.Indexer // set by addAlertStore
-	scanning        finding.Current     // the feeds of vulnerabilities that are in use
-	accepted        *accepted.File
+	pacer       throttle.Pacer      // shared by scans and other work in the background
+	upkeepPacer throttle.Pacer      // shared by indexing and the daily work
+	userPacer   throttle.Pacer      // shared by searches and other work that a person waits for
+	alertIndex  *alertindex.Indexer // set by addAlertStore
+	scanning    finding.Current     // the feeds of vulnerabilities that are in use
+	accepted    *accepted.File
 
 	isMaster atomic.Bool    // whether the current role, or the one being built, is the master
 	tag      logging.TagVar // the tag in the lines of log; setMaster updates it

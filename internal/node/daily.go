@@ -45,7 +45,7 @@ func newDailyKeeper(b *base, cfg *config.Config, health *status.Board, deliverie
 	o.Log = b.taskLog("Old logs")
 	o.Health = health
 	o.Metrics = b.metrics
-	o.Pacer = &b.backgroundPacer
+	o.Pacer = &b.upkeepPacer
 	o.Index = b.alertIndex
 	o.Deliveries = deliveries
 	o.Clock = b.clock

@@ -58,6 +58,7 @@ func (s *roleRunner) feedSupplier(r *role) *feedsync.Supplier {
 		Systems:   s.db.systems,
 		Transport: s.options.Downloads,
 		Pacer:     &s.pacer,
+		UserPacer: &s.userPacer,
 		Health:    r.health.Scope(),
 	}
 	if s.db.store == nil {

@@ -15,7 +15,7 @@ import (
 
 // keepHosts sets db.hosts. The database must be embedded.
 func (db *database) keepHosts(b *base) {
-	c := hostfacts.Config{Databases: db.inventory, Platform: db.platformOf, Pacer: &b.pacer, Log: b.taskLog("Database")}
+	c := hostfacts.Config{Databases: db.inventory, Platform: db.platformOf, Pacer: &b.pacer, UserPacer: &b.userPacer, Log: b.taskLog("Database")}
 	c.Agents = func(ctx context.Context) []agent.ID { return db.agentsHere(ctx, b, nil) }
 	c.IsOwn = func(ctx context.Context, id agent.ID) bool { return len(db.agentsHere(ctx, b, []agent.ID{id})) > 0 }
 	if db.moves != nil {

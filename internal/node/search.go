@@ -19,6 +19,7 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/throttle"
 )
 
 // descriptionOf returns a rule's description as it is written, or "". set may be nil.
@@ -37,13 +38,21 @@ func descriptionOf(set *ruleset.Ruleset, id int) string {
 	return ""
 }
 
+// paceBy makes all paced work leave processor time to the analysis.
+func (b *base) paceBy(analysis func() *analyser.Service) {
+	worked := func() time.Duration { return analysis().Worked() }
+	delay := func() time.Duration { return analysis().Delay() }
+	b.pacer = throttle.Pacer{Priority: throttle.Background, Analysis: worked}
+	b.upkeepPacer = throttle.Pacer{Priority: throttle.Upkeep, Analysis: worked}
+	b.userPacer = throttle.Pacer{Priority: throttle.Interactive, Analysis: worked, Delay: delay}
+}
+
 // addAlertStore builds the search in this node's alerts, and the task that indexes them. Both
 // only use the log files, so they also work with an external analysis engine.
 func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.Agents, analysis func() *analyser.Service) {
 	analyses := b.plan.Embeds(config.AnalysisService)
-	pacer := &b.pacer
 	if analyses {
-		pacer.Analysis = func() time.Duration { return analysis().Worked() }
+		b.paceBy(analysis)
 	}
 	s.bucket = alertsearch.NewBucket()
 	s.onClose(s.bucket.Close)
@@ -51,7 +60,7 @@ func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.A
 		Home:       b.cfg.Home,
 		Node:       b.cfg.Cluster.NodeName,
 		Agents:     agents,
-		Pacer:      pacer,
+		Pacer:      &b.userPacer,
 		Bucket:     s.bucket,
 		Clock:      b.clock,
 		IsFormer:   db.resolver(b).IsFormer,
@@ -96,11 +105,9 @@ func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.A
 	})
 	s.onClose(s.indexed.Close)
 
-	b.backgroundPacer.Analysis = pacer.Analysis
-	b.backgroundPacer.MustKeepUp = true
 	b.alertIndex = &alertindex.Indexer{
 		Home:    b.cfg.Home,
-		Pacer:   &b.backgroundPacer,
+		Pacer:   &b.upkeepPacer,
 		Metrics: b.metrics,
 		Log:     b.log.With(logging.Task("Search")),
 		Health:  b.health,

@@ -84,6 +84,14 @@ func (s *Service) IsStalled() bool { return s.isStalled.Load() }
 // Worked returns the time that all workers together have spent on events.
 func (s *Service) Worked() time.Duration { return time.Duration(s.worked.Load()) }
 
+// Delay returns the longest time that an event of the workers' current batches has waited in the spool.
+func (s *Service) Delay() (longest time.Duration) {
+	for _, w := range s.workers {
+		longest = max(longest, time.Duration(w.delay.Load()))
+	}
+	return longest
+}
+
 func (s *Service) setStalled(isStalled bool) {
 	if !s.IsStalled() {
 		s.unwrittenSince.Store(time.Now().Add(-stallMargin - s.Backlog()).Unix())

@@ -47,8 +47,9 @@ type worker struct {
 	slow        []slowEvent // oldest first
 	isOldestDue bool        // see nextSlow
 
-	taking   sync.Mutex  // held while batch is filled
-	hasBatch atomic.Bool // batch is being analysed
+	taking   sync.Mutex   // held while batch is filled
+	hasBatch atomic.Bool  // batch is being analysed
+	delay    atomic.Int64 // how long its oldest event has waited, in nanoseconds; 0 while the worker rests
 }
 
 // maxBatch bounds the events of a batch, and so how long a new event waits for its turn.
@@ -141,6 +142,7 @@ func (w *worker) rest() {
 	if s.spool.Rest(w.index) {
 		s.output.Writer().NoteIdle()
 	}
+	w.delay.Store(0)
 	w.isResting.Store(true)
 	defer w.isResting.Store(false)
 	var expiry <-chan time.Time
@@ -162,6 +164,7 @@ func (w *worker) analyseBatch(limit int) int {
 	w.hasBatch.Store(true)
 	w.taking.Unlock()
 	defer w.hasBatch.Store(false)
+	w.delay.Store(int64(w.batch.Delay(time.Now())))
 
 	w.busy.Lock()
 	defer w.busy.Unlock()

@@ -117,6 +117,15 @@ type Batch struct {
 	text  []byte // text of all events; a new one for each batch would keep the garbage collector busy
 }
 
+// Delay returns how long the batch's oldest event has waited.
+func (b *Batch) Delay(now time.Time) time.Duration {
+	oldest := now.UnixNano()
+	for i := range b.Events {
+		oldest = min(oldest, b.Events[i].Received)
+	}
+	return time.Duration(now.UnixNano() - oldest)
+}
+
 // taken is an entry with the data of its segment.
 type taken struct {
 	entry

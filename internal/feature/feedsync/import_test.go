@@ -17,7 +17,7 @@ func TestImport_PausesOnlyBesideABusyNode(t *testing.T) {
 			0:           func() time.Duration { return 0 },
 			importPause: func() time.Duration { return time.Since(start) },
 		} {
-			worker := Worker{supplier: &Supplier{Pacer: &throttle.Pacer{Analysis: analysis}}}
+			worker := Worker{supplier: &Supplier{UserPacer: &throttle.Pacer{Analysis: analysis}}}
 			began := time.Now()
 			since := began
 			for range 2 { // the node begins to measure at the first question

@@ -27,7 +27,8 @@ type Supplier struct {
 	Store     *Store
 	Systems   func(context.Context) ([]System, error) // the systems of the agents; it must be cheap
 	Transport http.RoundTripper                       // may be nil
-	Pacer     *throttle.Pacer                         // paces the compiler
+	Pacer     *throttle.Pacer                         // paces the compiler after a download
+	UserPacer *throttle.Pacer                         // paces a command's import
 	Health    *status.Board                           // a scope of its own
 
 	maxSilence time.Duration // longest silence of a server; zero means defaultSilence
@@ -259,7 +260,7 @@ func (s *Supplier) update(ctx context.Context, force bool) error {
 func (s *Supplier) handle(ctx context.Context, r Request) (Answer, error) {
 	switch r.Op {
 	case OpBusy:
-		return Answer{IsBusy: s.Pacer.IsBusy()}, nil
+		return Answer{IsBusy: s.UserPacer.IsBusy()}, nil
 	case OpUpdate:
 		return Answer{}, s.update(ctx, r.Force)
 	case OpRemove:

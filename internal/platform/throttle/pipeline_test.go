@@ -66,7 +66,7 @@ func TestPipeline_UpkeepKeepsAnEighthUnderFullLoad(t *testing.T) {
 			time.Sleep(step)
 			return nil
 		}
-		p := &Pacer{MustKeepUp: true, Analysis: func() time.Duration { return 16 * time.Since(start) }}
+		p := &Pacer{Priority: Upkeep, Analysis: func() time.Duration { return 16 * time.Since(start) }}
 		err := Pipeline(t.Context(), p, next, Stage[int]{Do: work, IsParallel: true})
 		if processors := worked.Seconds() / length.Seconds(); err != nil || processors < 1.9 || processors > 2.1 {
 			t.Errorf("the work got %.2f of 16 processors: %v", processors, err)

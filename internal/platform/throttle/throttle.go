@@ -1,4 +1,4 @@
-// Package throttle limits work in the background to the processor time that the analysis can spare.
+// Package throttle shares the processors between the analysis and other work.
 package throttle
 
 import (
@@ -10,15 +10,38 @@ import (
 	"testudo/internal/platform/lifecycle"
 )
 
+// Priority says how much of the processors some work leaves to the analysis.
+type Priority int
+
+// The priorities.
 const (
+	// Background work, such as a scan for vulnerabilities, slows the analysis by a tenth at most.
+	Background Priority = iota
+	// Upkeep, such as indexing and compression, grows with the alerts and must keep up with them.
+	Upkeep
+	// Interactive work, such as a search, has a person waiting. It pauses only while events wait.
+	Interactive
+)
+
+// allowance is the limit of a priority.
+type allowance struct {
 	// spared is the factor by which the processor time kept free for the analysis exceeds its
-	// current use. It covers the receiving of events, and lets their rate rise. A backlog would be
-	// too late a sign: a search also slows the stages before it.
-	spared = 5
+	// current use. It covers the receiving of events, and lets their rate rise.
+	spared float64
 	// leastShare of the processors always goes to the paced work.
-	leastShare = 0.02
-	// Indexing and compression grow with the alerts, so they need larger shares; see Pacer.IsUpkeep.
-	sparedByUpkeep, leastUpkeepShare = 2, 0.125
+	leastShare float64
+}
+
+var allowances = [...]allowance{
+	Background:  {spared: 5, leastShare: 0.02},
+	Upkeep:      {spared: 2, leastShare: 0.125},
+	Interactive: {spared: 2, leastShare: 0.25},
+}
+
+const (
+	// maxDelay is how long events may wait before interactive work pauses for them. On any busy node
+	// they gather for 30 ms.
+	maxDelay = 50 * time.Millisecond
 
 	// turn is how long a goroutine works between two pauses.
 	turn = 2 * time.Millisecond
@@ -26,11 +49,11 @@ const (
 	window = 100 * time.Millisecond
 )
 
-// Pacer limits work such as searches and scans to the processor time that the analysis can spare. It is
-// safe for concurrent use.
+// Pacer limits work to the processor time that the analysis can spare. It is safe for concurrent use.
 type Pacer struct {
-	Analysis   func() time.Duration // returns the total time that its workers have worked; may be nil
-	MustKeepUp bool                 // the work must keep up with the alerts, as their compression does
+	Priority Priority
+	Analysis func() time.Duration // returns the total time that its workers have worked; may be nil
+	Delay    func() time.Duration // returns how long its current events have waited; only for Interactive
 
 	mu        sync.Mutex
 	watched   time.Time     // the start of the current window
@@ -50,16 +73,20 @@ func (p *Pacer) Rest(ctx context.Context, since *time.Time) {
 	if pause := p.pay(now, work); pause > 0 {
 		lifecycle.Sleep(ctx, pause)
 	}
-	runtime.Gosched()
+	runtime.Gosched() // the analysis never yields like this, so it gets the processors first
 	*since = time.Now()
 }
 
-// IsBusy reports whether the analysis can spare less than half a processor. It needs a call every second.
+// IsBusy reports whether the analysis can spare half a processor at most. It needs a call every
+// second. p may be nil.
 func (p *Pacer) IsBusy() bool {
+	if p == nil || p.Analysis == nil {
+		return false
+	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	processors := float64(runtime.GOMAXPROCS(0))
-	return p.Analysis != nil && p.shareLocked(time.Now(), processors)*processors < 0.5
+	return p.shareLocked(time.Now(), processors)*processors <= 0.5
 }
 
 // pay returns how long a goroutine must pause for its work.
@@ -92,8 +119,9 @@ func (p *Pacer) shareLocked(now time.Time, processors float64) float64 {
 		p.watched = now
 		p.worked = worked
 	}
-	if p.MustKeepUp {
-		return max(1-sparedByUpkeep*p.load, leastUpkeepShare)
+	if p.Priority == Interactive && p.Delay() < maxDelay {
+		return 1
 	}
-	return max(1-spared*p.load, leastShare)
+	a := allowances[p.Priority]
+	return max(1-a.spared*p.load, a.leastShare)
 }

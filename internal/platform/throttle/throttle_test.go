@@ -9,21 +9,40 @@ import (
 
 func TestPacer_TakesWhatTheAnalysisCanSpare(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	synctest.Test(t, func(t *testing.T) {
-		for load, want := range map[float64]float64{0: 1, 0.1: 0.5, 0.3: leastShare} {
+	const short, long = 35 * time.Millisecond, time.Second
+	for _, c := range []struct {
+		priority Priority
+		load     float64
+		delay    time.Duration
+		want     float64
+	}{
+		{Background, 0, 0, 1},
+		{Background, 0.08, 0, 0.6},
+		{Background, 0.3, 0, 0.02},
+		{Upkeep, 0.3, 0, 0.4},
+		{Interactive, 0.3, short, 1},
+		{Interactive, 0.9, short, 1},
+		{Interactive, 0.3, long, 0.4},
+		{Interactive, 0.9, long, 0.25},
+		{Interactive, 0, long, 1}, // the events wait for a limit or a disk, not for the processors
+	} {
+		synctest.Test(t, func(t *testing.T) {
 			start := time.Now()
-			p := Pacer{Analysis: func() time.Duration { return time.Duration(load * float64(time.Since(start))) }}
+			p := Pacer{
+				Priority: c.priority,
+				Analysis: func() time.Duration { return time.Duration(c.load * float64(time.Since(start))) },
+				Delay:    func() time.Duration { return c.delay },
+			}
 			const turns = 2000
 			for since, i := start, 0; i < turns; i++ {
 				time.Sleep(turn)
 				p.Rest(t.Context(), &since)
 			}
-			if share := float64(turns*turn) / float64(time.Since(start)); share < 0.99*want || share > 1.05*want {
-				t.Errorf("beside a load of %v, the work gets %v, want %v", load, share, want)
+
+			share := float64(turns*turn) / float64(time.Since(start))
+			if share < 0.99*c.want || share > 1.05*c.want || p.IsBusy() != (c.want < 0.5) {
+				t.Errorf("%+v: the work gets %v, and IsBusy is %v", c, share, p.IsBusy())
 			}
-			if isBorderline := want == 0.5; !isBorderline && p.IsBusy() != (want < 0.5) {
-				t.Errorf("beside a load of %v, IsBusy is %v", load, p.IsBusy())
-			}
-		}
-	})
+		})
+	}
 }

@@ -29,7 +29,7 @@ const (
 	parallelReads = 8
 )
 
-// Config configures a Catalogue. Only Standing and Log may be nil.
+// Config configures a Catalogue. Only Standing, the pacers and Log may be nil.
 type Config struct {
 	Databases *inventory.Store
 	// Agents lists the agents whose last connection this node had, and IsOwn tests for one of them.
@@ -38,9 +38,10 @@ type Config struct {
 	// Standing is [datamove.Keeper.Standing].
 	Standing func(context.Context, agent.ID, agenttable.Parts) datamove.Standing
 	// Platform returns the platform that an agent names in its keep-alives.
-	Platform func(context.Context, agent.ID) string
-	Pacer    *throttle.Pacer
-	Log      *slog.Logger
+	Platform  func(context.Context, agent.ID) string
+	Pacer     *throttle.Pacer // paces Run
+	UserPacer *throttle.Pacer // paces the reads for a question
+	Log       *slog.Logger
 }
 
 // Catalogue holds the facts of the agents whose last connection this node had. It is safe for
@@ -156,7 +157,7 @@ func (c *Catalogue) Entries(ctx context.Context, topic Topics, ids []agent.ID, d
 	entries := make([]Entry, len(ids))
 	for i, s := range slots {
 		if _, isCurrent := c.lastOf(s); !isCurrent && ctx.Err() == nil {
-			c.c.Pacer.Rest(ctx, &rested)
+			c.c.UserPacer.Rest(ctx, &rested)
 		}
 		e := c.entry(ctx, s)
 		entries[i] = c.show(s, e)
