@@ -81,7 +81,7 @@ func newAnalysis(
 	c := analyser.Config{
 		Home: cfg.Home, Settings: b.analysisSettings(cfg), NodeName: cfg.Cluster.NodeName,
 		Health: b.health, Metrics: b.metrics, Log: b.log, Descriptors: b.budget,
-		Database: db.queries, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
+		Database: db.queries, Agents: b.enrolledAgents, Labels: newLabels(b, cfg, db), Techniques: reloads, Extra: mitre.Paths(cfg.Home),
 		Modules: modules.Worker, BeforeDiff: env.WaitMemory, Responses: s.addResponses(b, db, sender, roles, log),
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg), Notifier: b.notifier,

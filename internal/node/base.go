@@ -163,3 +163,5 @@ func warnOfUnusable(health *status.Board, condition status.Declaration, effect s
 	}
 	health.Raise(condition, effect+": "+unusable[0].String(), "Correct ossec.conf and run 'testudo reload'.")
 }
+
+func (b *base) enrolledAgents() int { return b.keys.Text().Summary().Live }

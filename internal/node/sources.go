@@ -17,7 +17,7 @@ func (s *roleRunner) ownSources() sourcewatch.Node {
 		}
 		return nil, false
 	}
-	return sourcewatch.Node{Name: s.cfg.Cluster.NodeName, Table: table}
+	return sourcewatch.Node{Name: s.cfg.Cluster.NodeName, Table: table, Enrolled: s.enrolledAgents}
 }
 
 // masterSources builds the master's watch over the sources of all nodes.

@@ -50,6 +50,7 @@ type Config struct {
 	NodeName string         // used to ask the database for this node's agents
 
 	Database   Database         // for looking up connected agents; may be nil
+	Agents     func() int       // returns the number of enrolled agents; may be nil
 	Labels     output.Labels    // source of agent labels; if nil, no agent has any
 	Techniques alert.Techniques // MITRE technique names; if nil, alerts show only the ids
 	Health     *status.Board    // may be nil
@@ -217,6 +218,7 @@ func New(c Config) (*Service, error) {
 		})
 	}
 	s.sources = source.NewTable(c.NodeName, n)
+	s.sources.Agents = c.Agents
 	s.loadArrivals()
 	s.tried = make(chan struct{})
 	s.markTried = sync.OnceFunc(func() { close(s.tried) })

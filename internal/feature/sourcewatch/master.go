@@ -90,7 +90,7 @@ func (m *Master) Offer(_ *session.Session, mux *session.Mux) func(context.Contex
 // snapshot asks all nodes for their tables. It leaves out the sources of removed agents. Nodes list
 // them for days, and they would use up the quota of existing agents' sources.
 func (m *Master) snapshot(ctx context.Context) *snapshot {
-	c := takeSnapshot(ctx, m.Cluster, m.answer)
+	c := m.takeSnapshot(ctx, m.Cluster)
 	for id, s := range c.sources {
 		if !s.HasAgent() || m.LastGroups == nil {
 			continue
@@ -113,7 +113,7 @@ func (m *Master) lock(ctx context.Context, c *snapshot) {
 			m.tracker = openTracker(m.Settings, stored)
 		}
 	}
-	m.tracker.admit(c, time.Now())
+	m.tracker.admit(c, m.Enrolled(), time.Now())
 }
 
 // unlock brings the conditions in line with the tracker, and unlocks m.mu.

@@ -4,6 +4,7 @@
 package sourcewatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -67,6 +68,8 @@ const (
 type question struct {
 	After  string   `json:"after,omitempty"`
 	Shapes []string `json:"shapes,omitempty"`
+
+	rows int // in place of rowsPerAnswer, if the question stays in this node
 }
 
 type answer struct {
@@ -85,6 +88,8 @@ type Node struct {
 	Name string
 	// Table returns nil if the analysis is external. isBehind means that events wait for long.
 	Table func() (table *source.Table, isBehind bool)
+	// Enrolled returns the number of enrolled agents.
+	Enrolled func() int
 }
 
 var errExternal = errors.New("another program analyses its events")
@@ -98,7 +103,7 @@ func (n Node) answer(_ context.Context, q question) (answer, error) {
 		return answer{Shapes: table.Shapes(q.Shapes)}, nil
 	}
 	return answer{
-		Rows:     table.Rows(q.After, rowsPerAnswer),
+		Rows:     table.Rows(q.After, cmp.Or(q.rows, rowsPerAnswer)),
 		Full:     table.Full(),
 		IsBehind: isBehind,
 		Now:      time.Now(),

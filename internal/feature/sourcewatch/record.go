@@ -148,15 +148,21 @@ func (r *record) keepTime(set config.SourceSettings) time.Duration {
 	return min(r.Age, keepSteady) + time.Hour
 }
 
-// differs reports whether r has changed enough to be stored again.
+// differs reports whether r has a change that must be stored at once.
 func (r *record) differs(saved *record, set config.SourceSettings) bool {
-	progress := set.LearnTime / 24
-	if r.isSteady(set) {
-		progress = time.Hour
-	}
 	hasLongerPause := r.pause() > saved.pause()*5/4 && r.pause()*silenceFactor > set.SilenceTime
 	hasOtherState := r.state(set) != saved.state(set) || r.isSteady(set) != saved.isSteady(set)
-	return hasOtherState || hasLongerPause || r.IsAccepted != saved.IsAccepted || r.Age-saved.Age >= progress
+	return hasOtherState || hasLongerPause || r.IsAccepted != saved.IsAccepted
+}
+
+// progressSince returns how much r has aged since it was stored: in hours, or while it is learnt,
+// in 24ths of that time.
+func (r *record) progressSince(saved *record, set config.SourceSettings) float64 {
+	unit := set.LearnTime / 24
+	if r.isSteady(set) {
+		unit = time.Hour
+	}
+	return float64(r.Age-saved.Age) / float64(max(unit, 1))
 }
 
 // family is equal for a source and its likely successors: a file with another number, or a device

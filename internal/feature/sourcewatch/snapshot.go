@@ -2,6 +2,7 @@ package sourcewatch
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -11,8 +12,8 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// askTime is how long a node may take to send all its rows, or all shapes.
-const askTime = 4 * time.Second
+// askTime is how long a node may take to send all shapes, or rowsInAskTime of its rows.
+const askTime, rowsInAskTime = 4 * time.Second, 40_000
 
 // snapshot holds the tables of all nodes at one moment.
 type snapshot struct {
@@ -41,13 +42,19 @@ type table struct {
 	ask asker
 }
 
-// takeSnapshot asks all nodes for their tables. own asks this node.
-func takeSnapshot(ctx context.Context, cluster *fanout.Cluster, own asker) *snapshot {
+// takeSnapshot asks all nodes for their tables. n is this node.
+func (n Node) takeSnapshot(ctx context.Context, cluster *fanout.Cluster) *snapshot {
+	maxRows := source.MaxSources(n.Enrolled())
 	tables, gaps := fanout.Ask(ctx, cluster, fanout.Question[table]{
 		Feature: protocol.Feature,
-		Timeout: askTime,
-		Own:     func(ctx context.Context) (table, error) { return readTable(ctx, own) },
-		Worker:  func(ctx context.Context, s *session.Session) (table, error) { return readTable(ctx, askerOf(s)) },
+		Timeout: askTime * time.Duration(max(maxRows/rowsInAskTime, 1)),
+		Own: func(ctx context.Context) (table, error) {
+			all, err := n.answer(ctx, question{rows: math.MaxInt})
+			return table{answer: all, ask: n.answer}, err
+		},
+		Worker: func(ctx context.Context, s *session.Session) (table, error) {
+			return readTable(ctx, askerOf(s), maxRows)
+		},
 	})
 	c := &snapshot{nodes: map[string]*nodeState{}, sources: map[string]*sourceTotal{}}
 	for _, gap := range gaps {
@@ -66,21 +73,24 @@ func askerOf(s *session.Session) asker {
 	}
 }
 
-func readTable(ctx context.Context, ask asker) (table, error) {
+// readTable reads a worker's table. Beyond maxRows, it reports the table as full: a worker keeps the
+// sources of removed agents for a while.
+func readTable(ctx context.Context, ask asker, maxRows int) (table, error) {
 	all, err := ask(ctx, question{})
 	if err != nil {
 		return table{}, err
 	}
 	page := all
-	for len(page.Rows) == rowsPerAnswer && len(all.Rows) < source.MaxSources {
+	for len(page.Rows) == rowsPerAnswer && len(all.Rows) <= maxRows {
 		last := page.Rows[len(page.Rows)-1]
 		if page, err = ask(ctx, question{After: last.Key()}); err != nil {
 			return table{}, err
 		}
 		all.Rows = append(all.Rows, page.Rows...)
 	}
-	if len(all.Rows) > source.MaxSources {
-		return table{}, fanout.ErrTooLong
+	if len(all.Rows) > maxRows {
+		all.Rows = all.Rows[:maxRows]
+		all.Full = source.AllClasses()
 	}
 	return table{answer: all, ask: ask}, nil
 }

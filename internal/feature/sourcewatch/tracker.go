@@ -17,7 +17,10 @@ import (
 const (
 	// maxAlerts and maxSaves bound the work of one round. The rest follows in later rounds.
 	maxAlerts = 100
-	maxSaves  = 1000
+	maxSaves  = 5000
+	// Saving many records rewrites the whole table. So the time between two saves of their progress
+	// grows with each saveStep records.
+	saveStep = 5000
 	// maxKeepAliveAge is the age of a keep-alive beyond which an agent itself counts as silent.
 	maxKeepAliveAge = 3 * time.Minute
 	// orphanTime is how long a record outlasts its agent. A restored database may lack agents at first.
@@ -46,21 +49,23 @@ func openTracker(set config.SourceSettings, stored ledger.Records) *tracker {
 	}
 	for id, r := range ledger.DecodeJSON[record](stored) {
 		b.saved[id] = r
-		b.insert(id, &r)
+		b.records[id] = &r
+		b.quota.Add(r.Sender()) // the limit may be too low until a restore has brought the keys back
 	}
 	return b
 }
 
-func (t *tracker) insert(id string, r *record) {
-	if full, ok := t.quota.Take(r.Sender()); ok {
+func (t *tracker) insert(id string, r *record, agents int) {
+	if full, ok := t.quota.Take(r.Sender(), agents); ok {
 		t.records[id] = r
 	} else {
 		t.full[full] = true
 	}
 }
 
-// admit gives the new sources a record, and judges how well all sources are understood.
-func (t *tracker) admit(c *snapshot, now time.Time) {
+// admit gives the new sources a record, and judges how well all sources are understood. agents is
+// the number of enrolled agents.
+func (t *tracker) admit(c *snapshot, agents int, now time.Time) {
 	clear(t.full)
 	totals := c.poolTotals()
 	accepted := t.acceptedFolds()
@@ -71,7 +76,7 @@ func (t *tracker) admit(c *snapshot, now time.Time) {
 			r := &record{Source: s.Source, Wider: s.Wider, Node: s.latest, First: now, Last: s.Last}
 			r.IsFoldAccepted = isFolded && accepted[fold]
 			r.IsAccepted = r.IsFoldAccepted || t.records[s.Wider] != nil && t.records[s.Wider].IsAccepted
-			t.insert(id, r)
+			t.insert(id, r, agents)
 		}
 		if r := t.records[id]; r != nil && s.idle < day {
 			r.judge(s.Row, totals[poolOf(s.Source)])
@@ -198,13 +203,27 @@ func (t *tracker) unsaved() map[string]*record {
 			changed[id] = nil
 		}
 	}
+	dueProgress := t.dueProgress()
 	for id, r := range t.records {
 		saved := t.saved[id]
-		if r.IsSilent != saved.IsSilent || len(changed) < maxSaves && r.differs(&saved, t.set) {
+		isDue := r.differs(&saved, t.set) || r.progressSince(&saved, t.set) >= dueProgress
+		if r.IsSilent != saved.IsSilent || isDue && len(changed) < maxSaves {
 			changed[id] = r
 		}
 	}
 	return changed
+}
+
+// dueProgress returns the value of record.progressSince from which a record is saved. Once the first is
+// due, those that are half due go with it, so that most rounds save no progress at all.
+func (t *tracker) dueProgress() float64 {
+	due := float64(1 + len(t.records)/saveStep)
+	for id, r := range t.records {
+		if saved := t.saved[id]; r.progressSince(&saved, t.set) >= due {
+			return due / 2
+		}
+	}
+	return due
 }
 
 // save passes changed records to commit, and puts them into the tracker if that succeeds.

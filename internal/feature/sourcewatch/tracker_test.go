@@ -85,7 +85,7 @@ func (c *cluster) send(d time.Duration, node string, sources ...source.Source) {
 			c.alerts = append(c.alerts, string(e.State)+e.AgentID)
 			return nil
 		}
-		c.tracker.admit(in.snapshot, c.now)
+		c.tracker.admit(in.snapshot, 0, c.now)
 		check.Must(c.t, c.tracker.update(in))
 		check.Must(c.t, c.tracker.save(c.tracker.unsaved(), func(values ledger.Records) error {
 			maps.Copy(c.stored, values)
@@ -215,7 +215,7 @@ func (c *cluster) admitRows(rows ...source.Row) {
 	}
 	s := &snapshot{c.nodes, map[string]*sourceTotal{}}
 	s.add("a", answer{Now: c.now, Rows: rows})
-	c.tracker.admit(s, c.now)
+	c.tracker.admit(s, 0, c.now)
 }
 
 func TestTracker_FoldsOneLogOfManyHosts(t *testing.T) {
@@ -287,7 +287,8 @@ func TestSnapshot_PagesAndNamesGaps(t *testing.T) {
 		table.Shard(0).Count(&e, source.Unknown)
 	}
 	cluster := &fanout.Cluster{Self: "a", Expected: func() []string { return []string{"b"} }}
-	c := takeSnapshot(t.Context(), cluster, Node{Table: func() (*source.Table, bool) { return table, false }}.answer)
+	node := Node{Table: func() (*source.Table, bool) { return table, false }, Enrolled: func() int { return 21 }}
+	c := node.takeSnapshot(t.Context(), cluster)
 	limited := viewer{sees: func(s source.Source) bool { return s.AgentID == "007" }}
 	list := c.list(t.Context(), c.items(), Query{Offset: 99, Limit: 5}, limited, nil)
 	got := fmt.Sprint(len(c.sources), list.Total, len(list.Sources), list.Complete, list.Sources[0].Shapes, list.Gaps)
@@ -300,8 +301,46 @@ func TestReadTable_IsBounded(t *testing.T) {
 	endless := func(context.Context, question) (answer, error) {
 		return answer{Rows: make([]source.Row, rowsPerAnswer)}, nil
 	}
-	if all, _ := readTable(t.Context(), endless); len(all.Rows) > source.MaxSources {
-		t.Errorf("it keeps %d rows", len(all.Rows))
+	if all, _ := readTable(t.Context(), endless, 5000); len(all.Rows) != 5000 || len(all.Full) == 0 {
+		t.Errorf("it keeps %d rows; full: %v", len(all.Rows), all.Full)
+	}
+}
+
+func TestReadTable_GetsAllPages(t *testing.T) {
+	table := source.NewTable("a", 1)
+	for i := range 2 * rowsPerAnswer {
+		table.Shard(0).Count(&event.Event{AgentID: agent.ID(1 + i).String(), Location: "(web) any->/a", Received: time.Now()}, source.Understood)
+	}
+	node := Node{Table: func() (*source.Table, bool) { return table, false }}
+	if all, err := readTable(t.Context(), node.answer, 2*rowsPerAnswer); len(all.Rows) != 2*rowsPerAnswer || len(all.Full) > 0 {
+		t.Errorf("%d rows, %v; full: %v", len(all.Rows), err, all.Full)
+	}
+}
+
+func TestTracker_LargeFleetIsWatchedAndRarelySaved(t *testing.T) {
+	const agents = 3000
+	c := newCluster(t)
+	commits := 0
+	for hour := range 12 {
+		in := round{snapshot: &snapshot{c.nodes, map[string]*sourceTotal{}}, now: c.now.Add(time.Duration(hour) * time.Hour), step: time.Hour}
+		for i := range 4 * agents {
+			s := source.Source{Kind: source.File, Name: fmt.Sprint("/", i%4), AgentID: agent.ID(1 + i/4).String()}
+			if hour >= i%2 {
+				in.add("a", answer{Now: in.now, Rows: []source.Row{{Source: s, Last: in.now}}})
+			}
+		}
+		c.tracker.admit(in.snapshot, agents, in.now)
+		check.Must(t, c.tracker.update(in))
+		check.Must(t, c.tracker.save(c.tracker.unsaved(), func(values ledger.Records) error {
+			commits++
+			maps.Copy(c.stored, values)
+			return nil
+		}))
+	}
+
+	c.restart()
+	if len(c.tracker.records) != 4*agents || commits > 10 {
+		t.Errorf("%d records after %d commits", len(c.tracker.records), commits)
 	}
 }
 

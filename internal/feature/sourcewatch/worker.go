@@ -52,7 +52,7 @@ func (w *Worker) Handle(ctx context.Context, r Request) (source.List, error) {
 		}
 		return operator.Call(ctx, relay, Command, r)
 	}
-	c := takeSnapshot(ctx, &fanout.Cluster{Self: w.Name}, w.answer)
+	c := w.takeSnapshot(ctx, &fanout.Cluster{Self: w.Name})
 	gap := source.Gap{Node: w.Name, Reason: "it lists only its own sources, without their states, because " + whyAlone}
 	return c.list(ctx, c.items(), r.Query, localUser, []source.Gap{gap}), nil
 }

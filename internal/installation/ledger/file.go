@@ -22,8 +22,9 @@ import (
 
 const (
 	fileVersion = 1
-	// maxChangesBytes bounds the keys and values in a file of changes. A smaller table has none.
-	maxChangesBytes = 64 << 10
+	// The keys and values in a file of changes have up to maxChangesBytes, or 1/changesShare of the
+	// table's file if that is more. A table below maxChangesBytes has no such file.
+	maxChangesBytes, changesShare = 64 << 10, 32
 )
 
 type fileContent struct {
@@ -93,6 +94,7 @@ type tableFile struct {
 	table   *Declaration
 	home    confine.Dir
 	base    []byte  // the SHA-256 of the file; nil if it is small, or its content is unknown
+	size    int     // of the file
 	changes Records // the content of the file of changes
 }
 
@@ -144,6 +146,7 @@ func (f *tableFile) readChanges(read Reader) error {
 
 func (f *tableFile) setBase(text []byte) {
 	f.base = nil
+	f.size = len(text)
 	f.changes = Records{}
 	if len(text) > maxChangesBytes {
 		sum := sha256.Sum256(text)
@@ -202,7 +205,7 @@ func (f *tableFile) canSaveSeparately(changes Records) bool {
 	for key, value := range changes {
 		size += len(key) + len(value)
 	}
-	if !f.table.IsLarge || f.base == nil || size > maxChangesBytes {
+	if !f.table.IsLarge || f.base == nil || size > max(maxChangesBytes, f.size/changesShare) {
 		return false
 	}
 	_, err := f.home.Lstat(f.table.Path())

@@ -14,20 +14,47 @@ const (
 	classes
 )
 
-// MaxSources bounds the sources of a Quota.
-const MaxSources = 26_000
+type limit struct{ total, perSender int }
 
-var limits = [classes]struct{ total, perSender int }{
-	OfAgents:   {10_000, 100},
-	OfDevices:  {4000, 1000}, // a relay sends for many devices
+var limits = [classes]limit{
+	OfAgents:   {10_000, 100}, // more in a large fleet
+	OfDevices:  {4000, 1000},  // a relay sends for many devices
 	OfNodes:    {2000, 500},
 	OfShippers: {10_000, 5000},
+}
+
+// The class OfAgents has room for perAgent sources of each enrolled agent; one with default settings has
+// four to eight. maxOfAgents keeps the master's records within the size of a state file.
+const perAgent, maxOfAgents = 10, 200_000
+
+func limitOf(c Class, agents int) limit {
+	l := limits[c]
+	if c == OfAgents {
+		l.total = min(max(l.total, perAgent*agents), maxOfAgents)
+	}
+	return l
+}
+
+// MaxSources returns the bound on the sources of a Quota, for a number of enrolled agents.
+func MaxSources(agents int) (n int) {
+	for c := range classes {
+		n += limitOf(c, agents).total
+	}
+	return n
 }
 
 // Sender is an agent, an address, an HTTP sender or a node's machine.
 type Sender struct {
 	Class Class  `json:"class"`
 	Name  string `json:"name"` // for an agent, its id; "" stands for the whole class
+}
+
+// AllClasses returns the senders that stand for the whole classes.
+func AllClasses() (all []Sender) {
+	for c := range classes {
+		all = append(all, Sender{Class: c})
+	}
+	return all
 }
 
 // Sender returns the sender against whose share the source counts.
@@ -54,19 +81,24 @@ func (s Sender) Covers(source Source) bool {
 // Quota counts sources by their sender and class.
 type Quota map[Sender]int
 
-// Take counts a further source of a sender. If it has no room, it returns false and the sender or
-// class that is full.
-func (q Quota) Take(s Sender) (full Sender, ok bool) {
+// Take counts a further source of a sender, in a cluster with so many enrolled agents. If it has no
+// room, it returns false and the sender or class that is full.
+func (q Quota) Take(s Sender, agents int) (full Sender, ok bool) {
 	class := Sender{Class: s.Class}
-	switch limit := limits[s.Class]; {
+	switch limit := limitOf(s.Class, agents); {
 	case q[class] >= limit.total:
 		return class, false
 	case q[s] >= limit.perSender:
 		return s, false
 	}
-	q[class]++
-	q[s]++
+	q.Add(s)
 	return Sender{}, true
+}
+
+// Add counts a further source of a sender, whatever the limits.
+func (q Quota) Add(s Sender) {
+	q[Sender{Class: s.Class}]++
+	q[s]++
 }
 
 // Release reverses Take.

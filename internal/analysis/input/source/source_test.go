@@ -142,17 +142,40 @@ func TestTable_IsBoundedAndFair(t *testing.T) {
 		table.Shard(0).Count(parse(t, "1:[002] (modest) any->/a.log:x"), Understood)
 		full := table.Full()
 		areBothFull := slices.Contains(full, Sender{OfAgents, "001"}) && slices.Contains(full, Sender{Class: OfDevices})
-		if n := len(table.Rows("", MaxSources)); n != 100+4000+1 || !areBothFull {
+		if n := len(table.Rows("", MaxSources(0))); n != 100+4000+1 || !areBothFull {
 			t.Errorf("%d rows; full: %v", n, full)
 		}
 		if n := table.sampleBytes.Load(); n > maxSamples+4000*shortSample {
 			t.Errorf("the samples have %d bytes", n)
 		}
 		time.Sleep(2 * time.Hour)
-		if rows := table.Rows("", MaxSources); len(rows) != 1 || len(table.Full()) > 0 || table.sampleBytes.Load() != 0 {
+		if rows := table.Rows("", MaxSources(0)); len(rows) != 1 || len(table.Full()) > 0 || table.sampleBytes.Load() != 0 {
 			t.Errorf("idle sources haven't made room: %d rows", len(rows))
 		}
 	})
+}
+
+func TestTable_GrowsWithTheFleet(t *testing.T) {
+	for agents, want := range map[int]int{2: 10_000, 1200: 12_000} {
+		table := NewTable("n1", 2)
+		table.Agents = func() int { return agents }
+		for i := range 13_000 {
+			table.Shard(i%2).Count(parse(t, fmt.Sprintf("1:[%03d] (web) any->/%d.log:x", 1+i/20, i%20)), Understood)
+		}
+
+		var keys []string
+		for page := table.Rows("", 1000); len(page) > 0; page = table.Rows(keys[len(keys)-1], 1000) {
+			for _, row := range page {
+				keys = append(keys, row.Key())
+			}
+		}
+		if len(slices.Compact(keys)) != want || !slices.IsSorted(keys) || !slices.Equal(table.Full(), []Sender{{Class: OfAgents}}) {
+			t.Errorf("%d agents: %d sources, want %d; full: %v", agents, len(keys), want, table.Full())
+		}
+	}
+	if MaxSources(1_000_000) != maxOfAgents+16_000 {
+		t.Errorf("a million agents have room for %d sources", MaxSources(1_000_000))
+	}
 }
 
 func FuzzCount(f *testing.F) {

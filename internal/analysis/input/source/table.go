@@ -5,13 +5,13 @@ import (
 	"hash/maphash"
 	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"testudo/internal/analysis/event"
-	"testudo/internal/platform/sorted"
 )
 
 // Times in seconds.
@@ -29,6 +29,9 @@ const maxKeys = 64
 
 // Table holds the sources of one node. It is safe for concurrent use.
 type Table struct {
+	// Agents returns the number of enrolled agents. Set it before the first line; nil stands for none.
+	Agents func() int
+
 	node        string
 	started     int64
 	shards      []Shard
@@ -150,9 +153,13 @@ func (s *Shard) add(k uint64, e *event.Event) *entry {
 
 func (s *Shard) takeRoom(sender Sender, now int64) bool {
 	t := s.table
+	agents := 0
+	if t.Agents != nil {
+		agents = t.Agents()
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	full, ok := t.quota.Take(sender)
+	full, ok := t.quota.Take(sender, agents)
 	if !ok {
 		s.refusing[full] = true
 		t.full[full] = now
@@ -213,28 +220,53 @@ func (t *Table) each(visit func(*entry)) {
 
 // Rows returns up to limit sources whose keys sort after the given one, in the order of their keys.
 func (t *Table) Rows(after string, limit int) []Row {
+	ids := t.keys(after, limit)
+	positions := make(map[string]int, len(ids))
+	for i, id := range ids {
+		positions[id] = i
+	}
+
 	now := time.Now().Unix()
-	byID := map[string]*Row{}
+	rows := make([]Row, len(ids))
 	t.each(func(n *entry) {
-		if n.id <= after {
+		i, isWanted := positions[n.id]
+		if !isWanted {
 			return
-		}
-		if byID[n.id] == nil {
-			byID[n.id] = new(Row)
 		}
 		row := n.row(now, t.started)
 		row.IsImproved = row.IsImproved && t.newRules.Load() >= n.previous.start
 		if t.newRules.Load() > n.lastMissed { // the new rules may know them
 			row.MissedLogins = 0
 		}
-		byID[n.id].Add(row)
+		rows[i].Add(row)
 	})
-	ids := sorted.Keys(byID)
-	rows := make([]Row, min(len(ids), limit))
-	for i := range rows {
-		rows[i] = *byID[ids[i]]
+	if slices.ContainsFunc(rows, func(r Row) bool { return r.Kind == "" }) { // a sweep has removed a source meanwhile
+		return t.Rows(after, limit)
 	}
 	return rows
+}
+
+// keys returns the first keys that sort after the given one.
+func (t *Table) keys(after string, limit int) (ids []string) {
+	last := "~" // above all keys, until there are enough
+	trim := func() {
+		sort.Strings(ids)
+		ids = slices.Compact(ids)
+		if len(ids) >= limit {
+			ids = ids[:limit]
+			last = ids[limit-1]
+		}
+	}
+	t.each(func(n *entry) {
+		if after < n.id && n.id < last {
+			ids = append(ids, n.id)
+		}
+		if len(ids)/2 > limit {
+			trim()
+		}
+	})
+	trim()
+	return ids
 }
 
 // Shapes returns the commonest shapes of the sources with these keys.
