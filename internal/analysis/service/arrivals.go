@@ -29,9 +29,11 @@ type savedArrivals struct {
 var arrivalsFile = statefile.File[savedArrivals]{Name: layout.Arrivals, Mode: 0o640, Version: 1}
 
 // An agent's new type is saved within newsInterval, and a later time of a known one within timesInterval.
+// A save writes the rows of all agents, so the next one waits at least waitPerRow for each.
 const (
 	newsInterval  = 5 * time.Second
 	timesInterval = time.Hour
+	waitPerRow    = 10 * time.Millisecond
 )
 
 type arrivalState struct {
@@ -77,7 +79,9 @@ func (s *Service) loadArrivals() {
 func (s *Service) keepArrivals(ctx context.Context) error {
 	last := time.Now()
 	for lifecycle.WaitTick(ctx, newsInterval) {
-		if s.arrivals.table.TakeNews() || time.Since(last) >= timesInterval {
+		passed := time.Since(last)
+		maySave := passed >= waitPerRow*time.Duration(len(s.arrivals.saved))
+		if passed >= timesInterval || maySave && s.arrivals.table.TakeNews() {
 			last = time.Now()
 			s.saveArrivals()
 		}

@@ -24,12 +24,20 @@ import (
 // the column flush it first, except for Query.
 
 const (
-	// flushDelay is how long rows may stay out of date. Most agents send a keep-alive
-	// sooner, which updates their sync_status at no extra cost.
+	// flushDelay is how long rows may stay out of date in a small fleet. Most agents send a
+	// keep-alive sooner, which updates their sync_status at no extra cost.
 	flushDelay = 30 * time.Second
 	// flushPause is the gap between two batches of a flush, in which other writes run.
 	flushPause = 10 * time.Millisecond
 )
+
+// flushDelayFor returns the time between two flushes. A flush rewrites the rows of all active agents, so
+// the time grows with their number, until their keep-alives would fill a quarter of the journal.
+func flushDelayFor(agents int) time.Duration {
+	const perAgent, keepaliveInterval = 30 * time.Millisecond, 10 * time.Second
+	longest := keepaliveInterval * maxJournalIDs / 4 / time.Duration(max(agents, 1))
+	return max(min(perAgent*time.Duration(agents), longest), flushDelay)
+}
 
 // setSyncreq sets whether an agent has changes to send to the master. It changes only
 // the in-memory record; the row's sync_status is written later. It leaves record.partial
@@ -52,14 +60,14 @@ type flushTimer struct {
 // arm starts the timer if there is unflushed data and the timer isn't running yet. It
 // stops the timer if there is no unflushed data. The argument "more" is true if a flush
 // is in progress and has batches left to write.
-func (l *flushTimer) arm(unflushed, more bool) {
+func (l *flushTimer) arm(unflushed, more bool, agents int) {
 	switch {
 	case !unflushed:
 		l.stop()
 		l.due, l.next = nil, 0
 	case l.due == nil:
 		if l.next == 0 || !more {
-			l.next = flushDelay
+			l.next = flushDelayFor(agents)
 		}
 		l.timer = time.NewTimer(l.next)
 		l.due, l.next = l.timer.C, 0

@@ -187,3 +187,11 @@ func TestSQL_DropsExtensionTables(t *testing.T) {
 	checkRoster(t, s)
 	checkCrashCopy(t, s)
 }
+
+func TestFlushDelayFor(t *testing.T) {
+	for agents, want := range map[int]time.Duration{0: flushDelay, 1000: flushDelay, 10_000: 5 * time.Minute, 1_000_000: flushDelay} {
+		if got := flushDelayFor(agents); got != want {
+			t.Errorf("%d agents: %v, want %v", agents, got, want)
+		}
+	}
+}

@@ -19,7 +19,7 @@ import (
 // Most writes only change an agent's last keep-alive, and updating large rows all over
 // the file is expensive. So each transaction appends its keep-alives to a journal table
 // instead. A flush later copies them to the agents' rows, once per agent and in id
-// order. A flush runs after flushDelay, before last_keepalive is read, at shutdown, and
+// order. A flush runs after flushDelayFor, before last_keepalive is read, at shutdown, and
 // when the file is opened after a crash.
 //
 // Two invariants hold:

@@ -113,7 +113,7 @@ func (s *Store) writeLoop(ctx context.Context) error {
 			s.afterFlush(&timer, flush)
 		}
 		clear(batch)
-		timer.arm(s.hasUnflushed(), s.roster.dirtyCount.Load() > 0 || len(s.journal.queue) > 0)
+		timer.arm(s.hasUnflushed(), s.roster.dirtyCount.Load() > 0 || len(s.journal.queue) > 0, s.Size())
 	}
 }
 

@@ -94,6 +94,9 @@ func (n *counters) accept(s *sender, m envelope.Message) error {
 	}
 	if n.verify || n.received.Add(1)%n.flush == 0 && m.HasCounter {
 		n.mu.Lock()
+		if !n.verify {
+			clear(n.changed) // nothing reads these files then, so save only one a second
+		}
 		n.changed[a.id] = m.Counter
 		n.mu.Unlock()
 	}

@@ -27,14 +27,14 @@ func (a *API) Hosts(ctx context.Context) ([]Host, error) {
 	if err := a.checkCaughtUp(); err != nil {
 		return nil, err
 	}
-	const columns = "id, name, node_name, connection_status, last_keepalive, " + groupsColumn +
+	presence := a.presenceReader()
+	columns := presence.columns(groupsColumn) +
 		", connection_status <> 'never_connected', date_add, ifnull(os_platform, ''), ifnull(os_uname LIKE 'Linux%', 0)"
 	var hosts []Host
-	isEphemeral := a.ephemeralTest()
 	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 10}, func(r Row) error {
 		h := Host{
 			ID:           agent.ID(r.Int64(0)),
-			Presence:     readPresence(r, isEphemeral),
+			Presence:     presence.read(r),
 			HasConnected: r.Int64(6) != 0,
 			Added:        r.Int64(7),
 			Platform:     string(r.AppendText(nil, 8)),

@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"testudo/internal/agents/db/agentdb"
 	"testudo/internal/api/call/query"
 	"testudo/internal/installation/agent"
 )
@@ -17,6 +18,42 @@ type Presence struct {
 	IsEphemeral bool // all its groups are ephemeral
 }
 
+// presenceReader reads a Presence from the first columns of a row. It takes the keep-alives of the
+// embedded database from memory, because reading their column would first rewrite all agents' rows.
+type presenceReader struct {
+	store       *agentdb.Store // nil for an external database
+	isEphemeral func(groups string) bool
+}
+
+func (a *API) presenceReader() presenceReader {
+	embedded, _ := a.cfg.Database.(Embedded)
+	return presenceReader{store: embedded.Store, isEphemeral: a.ephemeralTest()}
+}
+
+// columns returns six columns, from the id to the given expression for the groups.
+func (p presenceReader) columns(groups string) string {
+	keepAlive := "last_keepalive"
+	if p.store != nil {
+		keepAlive = "NULL"
+	}
+	return "id, name, node_name, connection_status, " + keepAlive + ", " + groups
+}
+
+func (p presenceReader) read(r Row) Presence {
+	text := func(column int) string { return string(r.AppendText(nil, column)) }
+	keepAlive := r.Int64(4)
+	if p.store != nil {
+		keepAlive = max(p.store.LastKeepalive(agent.ID(r.Int64(0))), 0)
+	}
+	return Presence{
+		Name:        text(1),
+		Node:        text(2),
+		IsActive:    text(3) == "active",
+		KeepAlive:   time.Unix(keepAlive, 0),
+		IsEphemeral: p.isEphemeral(text(5)),
+	}
+}
+
 // PresenceOf returns the presence of the agents in ids that exist. It returns nil if this node
 // can't read the database. It doesn't check permissions.
 func (a *API) PresenceOf(ctx context.Context, ids []agent.ID) (map[agent.ID]Presence, error) {
@@ -24,13 +61,13 @@ func (a *API) PresenceOf(ctx context.Context, ids []agent.ID) (map[agent.ID]Pres
 		return nil, nil
 	}
 	found := map[agent.ID]Presence{}
+	presence := a.presenceReader()
 	s := query.Statement{
-		SQL:     "SELECT id, name, node_name, connection_status, last_keepalive, `group` FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id",
+		SQL:     "SELECT " + presence.columns("`group`") + " FROM agent WHERE id IN (" + joinIDs(ids) + ") ORDER BY id",
 		Columns: 6,
 	}
-	isEphemeral := a.ephemeralTest()
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		found[agent.ID(r.Int64(0))] = readPresence(r, isEphemeral)
+		found[agent.ID(r.Int64(0))] = presence.read(r)
 		return nil
 	})
 	if err != nil {

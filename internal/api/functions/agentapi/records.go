@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"testudo/internal/api/call/query"
 	"testudo/internal/installation/agent"
@@ -45,12 +44,12 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 		where = "id IN (SELECT id FROM agent WHERE " + where + " ORDER BY id LIMIT ?)"
 		args = append(args, int64(of.Limit))
 	}
-	const columns = "id, name, node_name, connection_status, last_keepalive, " + groupsColumn + ", ifnull(version, '')"
+	presence := a.presenceReader()
+	columns := presence.columns(groupsColumn) + ", ifnull(version, '')"
 	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 7}
 	var records []Record
-	isEphemeral := a.ephemeralTest()
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		record := Record{ID: agent.ID(r.Int64(0)), Presence: readPresence(r, isEphemeral), Version: string(r.AppendText(nil, 6))}
+		record := Record{ID: agent.ID(r.Int64(0)), Presence: presence.read(r), Version: string(r.AppendText(nil, 6))}
 		if !r.Null(5) {
 			record.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
 		}
@@ -58,15 +57,6 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 		return nil
 	})
 	return records, dbError(err)
-}
-
-// readPresence reads the five columns after the id.
-func readPresence(r Row, isEphemeral func(groups string) bool) Presence {
-	text := func(column int) string { return string(r.AppendText(nil, column)) }
-	return Presence{
-		Name: text(1), Node: text(2), IsActive: text(3) == "active", KeepAlive: time.Unix(r.Int64(4), 0),
-		IsEphemeral: isEphemeral(text(5)),
-	}
 }
 
 // HasGroup reports whether a group exists. It doesn't check permissions.
