@@ -60,6 +60,7 @@ func (s *Service) engineOptions() engine.Options {
 	o.Home = s.c.Home
 	o.Log = s.log
 	o.BeforeDiff = s.c.BeforeDiff
+	o.Agents = s.c.Agents
 	return o
 }
 

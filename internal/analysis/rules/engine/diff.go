@@ -21,14 +21,12 @@ import (
 // Limits of the logs that check_diff compares.
 const (
 	maxLastLog   = 65535
-	maxLastLogs  = 10000 // maximum number of stored logs, one for each host and rule
+	maxLastLogs  = 10000 // maximum number of stored logs, one for each host and rule, in a small fleet
+	logsPerAgent = 4     // raises that limit in a larger one
 	maxMovedLogs = 32    // of one host that moves to another node
 )
 
-var (
-	errLongLog  = fmt.Errorf("the log has more than %d bytes", maxLastLog)
-	errManyLogs = fmt.Errorf("there are %d logs already; delete those of old hosts below queue/diff", maxLastLogs)
-)
+var errLongLog = fmt.Errorf("the log has more than %d bytes", maxLastLog)
 
 // lastLogs stores the last log of each host for each rule with <check_diff>.
 type lastLogs struct {
@@ -37,10 +35,11 @@ type lastLogs struct {
 	memory map[string]string // holds the logs if root is nil, keyed by the directory they would have on disk
 	count  int
 	before func(agentID string) // Options.BeforeDiff
+	agents func() int           // Options.Agents
 }
 
 func newLastLogs(o Options) (*lastLogs, error) {
-	l := &lastLogs{memory: make(map[string]string), before: o.BeforeDiff}
+	l := &lastLogs{memory: make(map[string]string), before: o.BeforeDiff, agents: o.Agents}
 	if o.Home == "" {
 		return l, nil
 	}
@@ -104,8 +103,12 @@ func (l *lastLogs) reserve(isStored bool) error {
 	if isStored {
 		return nil
 	}
-	if l.count >= maxLastLogs {
-		return errManyLogs
+	limit := maxLastLogs
+	if l.agents != nil {
+		limit = max(limit, logsPerAgent*l.agents())
+	}
+	if l.count >= limit {
+		return fmt.Errorf("there are %d logs already; delete those of old hosts below queue/diff", l.count)
 	}
 	l.count++
 	return nil

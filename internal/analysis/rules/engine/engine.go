@@ -28,6 +28,8 @@ type Options struct {
 	Home string
 	// BeforeDiff, if set, is called before check_diff reads an agent's last log. It may block.
 	BeforeDiff func(agentID string)
+	// Agents, if set, returns the number of enrolled agents. check_diff stores more logs for more.
+	Agents func() int
 
 	// MemoryBytes limits the memory that each worker uses to remember events for
 	// frequency rules. Rules with global_frequency, and the events of agent 000, use a

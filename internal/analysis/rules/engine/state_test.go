@@ -153,6 +153,18 @@ func TestCheckDiff(t *testing.T) {
 	}
 }
 
+func TestCheckDiff_LimitGrowsWithTheFleet(t *testing.T) {
+	for agents, want := range map[int]int{100: maxLastLogs, 10_000: 40_000} {
+		logs, err := newLastLogs(Options{Agents: func() int { return agents }})
+		for err == nil {
+			err = logs.reserve(false)
+		}
+		if logs.count != want {
+			t.Errorf("%d agents have room for %d logs, want %d", agents, logs.count, want)
+		}
+	}
+}
+
 func TestDirectory(t *testing.T) {
 	for host, want := range map[string]string{
 		"web-01": "web-01", "(web-01) 10.0.0.1": "web-01", "..": "%..", "": "%", "../../etc": "..%2F..%2Fetc", "a b": "a b",
