@@ -142,12 +142,14 @@ func TestCommands_FullQueue(t *testing.T) {
 	conn, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
 	check.Must(t, err)
 	defer conn.Close()
-	filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
-	check.Must(t, err)
-	defer filler.Close()
-	check.Must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
-	for err == nil {
-		_, err = filler.Write([]byte("x"))
+	for written := 1; written > 0; { // a sender's own buffer may fill before the queue does
+		filler, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: w.path(layout.AgentResponseSocket), Net: "unixgram"})
+		check.Must(t, err)
+		defer filler.Close()
+		check.Must(t, filler.SetWriteDeadline(time.Now().Add(100*time.Millisecond)))
+		for written = -1; err == nil; written++ {
+			_, err = filler.Write([]byte("x"))
+		}
 	}
 	w.expect(apiCall{function: restart, args: `{}`}, `| 1011 [001 002 003 004 005 006 008 009 010 011] `)
 
