@@ -21,7 +21,7 @@ func compileOSRegex(pattern string) (*osRegex, error) {
 	literals, unanchored := make([]string, len(alternatives)), 0
 	for i := range r.alternatives {
 		a := &r.alternatives[i]
-		a.compile()
+		a.findFixedText()
 		literals[i] = a.literal()
 		if !a.start {
 			unanchored++

@@ -58,12 +58,28 @@ func letterOf(c byte) letter {
 // accepts reports whether the step matches c.
 func (s *step) accepts(c byte) bool { return classBits[c]&s.class != 0 || s.letter.is(c) }
 
-// compile translates a.items into a.steps. It also extracts fixed text that every match
-// contains, to speed up searching.
+// findFixedText sets a.prefix and a.needle, which speed up searching.
+func (a *alternative) findFixedText() {
+	var prefix []byte
+	for a.kind(len(prefix)) == letterItem {
+		prefix = append(prefix, a.items[len(prefix)].letter)
+	}
+	a.prefix = string(prefix)
+	if c, one := a.single(0); one && a.prefix == "" {
+		a.prefix = string([]byte{c})
+	}
+	switch {
+	case a.prefix != "":
+		a.needle = fold.NewNeedle(a.prefix)
+	case !a.start:
+		a.needle = fold.NewNeedle(a.literal())
+	}
+}
+
+// compile translates a.items into a.steps.
 func (a *alternative) compile() {
 	a.steps = make([]step, len(a.items)+1)
 	marks := int32(0)
-	var prefix []byte
 	for i := range a.steps {
 		s := &a.steps[i]
 		s.letter, s.nextLetter = noLetter, noLetter
@@ -80,9 +96,6 @@ func (a *alternative) compile() {
 		switch it.kind {
 		case letterItem:
 			s.kind = stepLetter
-			if i == len(prefix) {
-				prefix = append(prefix, it.letter)
-			}
 		case markItem:
 			s.kind = stepMark
 			s.mark = marks
@@ -94,16 +107,6 @@ func (a *alternative) compile() {
 				s.setRepeat(a, i+1, marks)
 			}
 		}
-	}
-	a.prefix = string(prefix)
-	if c, one := a.single(0); one && a.prefix == "" {
-		a.prefix = string([]byte{c})
-	}
-	switch {
-	case a.prefix != "":
-		a.needle = fold.NewNeedle(a.prefix)
-	case !a.start:
-		a.needle = fold.NewNeedle(a.literal())
 	}
 }
 

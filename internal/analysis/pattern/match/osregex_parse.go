@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"testudo/internal/platform/fold"
 )
@@ -37,22 +38,35 @@ type item struct {
 
 func (i item) isQuantifier() bool { return i.kind == plusItem || i.kind == starItem }
 
+// accepts reports whether a letterItem or a classItem matches c.
+func (i item) accepts(c byte) bool {
+	if i.kind == classItem {
+		return i.class.accepts(c)
+	}
+	return letterOf(i.letter).is(c)
+}
+
 // alternative is one of the |-separated parts of a pattern.
 type alternative struct {
 	items      []item
 	start, end bool // anchored by ^ and by $
 	marks      int  // number of markItems
 
-	steps  []step
 	prefix string      // fixed text that every match starts with; "" if none
 	needle fold.Needle // a substring of every match (prefix, if set); "" if none is known
+
+	// The first run compiles the steps. They take ten times the memory of the items, and most patterns
+	// of a ruleset never run, because no event has their fixed text.
+	compiled sync.Once
+	steps    []step
 }
 
 // parseOSRegex parses a pattern into its alternatives.
 func parseOSRegex(pattern string) ([]alternative, error) {
 	var all []alternative
 	for more := true; more; {
-		var a alternative
+		all = append(all, alternative{})
+		a := &all[len(all)-1]
 		pattern, a.start = strings.CutPrefix(pattern, "^")
 		open := false
 		i := 0
@@ -99,7 +113,6 @@ func parseOSRegex(pattern string) ([]alternative, error) {
 		if open {
 			return nil, errUnclosed
 		}
-		all = append(all, a)
 		more = i < len(pattern)
 		if more {
 			pattern = pattern[i+1:]

@@ -60,6 +60,8 @@ func (h *history) limit(backs int, f failure) bool {
 // results depend on these details, so run follows its algorithm exactly. See
 // reference_test.go for the same algorithm without optimisations.
 func (a *alternative) run(text string, capturing bool, marks []int32, h *history) (last int, ok bool) {
+	a.compiled.Do(a.compile)
+
 	restart, repeating := unset, false // text position where this attempt began; whether a * or + has begun to match
 	p, s, backs := 0, 0, 0             // step index, text position, number of backtrack points
 	for ok = true; ok && s < len(text); {

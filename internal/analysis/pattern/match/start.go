@@ -24,15 +24,15 @@ func (a *alternative) canHave(at int, c byte) bool {
 		return true
 	}
 	for p := 0; ; p, at = p+1, at-1 {
-		if a.steps[p].kind == stepMark {
+		if a.kind(p) == markItem {
 			p++
 		}
-		switch st := &a.steps[p]; {
-		case st.kind < stepLetter || st.kind == stepStar:
+		switch kind, next := a.kind(p), a.kind(p+1); {
+		case kind == noItem || kind == markItem || next == starItem:
 			return true
 		case at == 0:
-			return st.accepts(c)
-		case st.kind == stepPlus:
+			return a.items[p].accepts(c)
+		case next == plusItem:
 			return true
 		}
 	}
