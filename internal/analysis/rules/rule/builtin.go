@@ -143,7 +143,7 @@ func (s *builtInSet) withGroup(groups string) string {
 // configuredRoots returns the roots, without each built-in one whose subtree no file has changed.
 func (t *Tree) configuredRoots() []*Node {
 	return slices.DeleteFunc(slices.Clone(t.Roots), func(n *Node) bool {
-		set := n.Rule.draft.builtInSet
+		set := n.Rule.written.builtInSet
 		isFromFile := func(r *Rule) bool { return r.Category == set.category && r.File != set.file }
 		return set != nil && !slices.ContainsFunc(t.All, isFromFile)
 	})

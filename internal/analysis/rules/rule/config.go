@@ -34,26 +34,26 @@ func configs(nodes []*Node, numbers map[string]int) []any {
 
 // addRule adds the settings of rule r to the JSON object.
 func (o *object) addRule(r *Rule, numbers map[string]int) {
-	d := r.draft
-	frequency, decoder := d.frequency, 0
+	w := r.written
+	frequency, decoder := w.frequency, 0
 	if r.Context {
 		frequency = r.Frequency
 	}
-	for _, c := range d.conditions {
+	for _, c := range r.Conditions {
 		if c.Test == DecodedAs {
 			decoder = numbers[c.Text]
 		}
 	}
 	o.Add("sigid", r.ID)
 	o.Add("level", r.Level)
-	o.Add("maxsize", d.maxSize)
+	o.Add("maxsize", w.maxSize)
 	o.Add("frequency", frequency)
 	o.Add("timeframe", r.Timeframe)
 	o.Add("ignore_time", r.Ignore)
 	o.Add("decoded_as", decoder)
-	o.Add("if_matched_sid", d.matchedSID)
+	o.Add("if_matched_sid", w.matchedSID)
 	o.Add("group", r.Groups)
-	o.addPatterns(d)
+	o.addPatterns(w)
 	o.Add("comment", r.Description)
 	if r.Info != nil {
 		o.Add("info", *r.Info)
@@ -64,18 +64,18 @@ func (o *object) addRule(r *Rule, numbers map[string]int) {
 	for _, relation := range []struct {
 		name string
 		text *string
-	}{{"if_sid", d.ifSID}, {"if_matched_regex", d.matchedRegex}, {"if_matched_group", d.matchedGroup}} {
+	}{{"if_sid", w.ifSID}, {"if_matched_regex", w.matchedRegex}, {"if_matched_group", w.matchedGroup}} {
 		if relation.text != nil {
 			o.Add(relation.name, *relation.text)
 		}
 	}
 	o.Add("rule_file", r.File)
 	o.Add("category", r.Category)
-	o.addFields(d)
-	o.addAddresses("srcip", d.srcIP)
-	o.addAddresses("dstip", d.dstIP)
-	o.addCompared("same_", d.same, d.sameFields)
-	o.addCompared("different_", d.different, d.differentFields)
+	o.addFields(w)
+	o.addAddresses("srcip", w.srcIP)
+	o.addAddresses("dstip", w.dstIP)
+	o.addCompared("same_", w.same, w.sameFields)
+	o.addCompared("different_", w.different, w.differentFields)
 }
 
 // shownPatterns lists the pattern elements in the order in which getconfig shows them.
@@ -84,10 +84,10 @@ var shownPatterns = []string{
 	"data", "status", "hostname", "program_name", "extra_data", "location", "action",
 }
 
-func (o *object) addPatterns(d *draft) {
+func (o *object) addPatterns(w *written) {
 	for _, name := range shownPatterns {
-		for i, t := range d.texts {
-			if t.text == nil || textElements[i].name != name {
+		for _, t := range w.texts {
+			if t.name != name {
 				continue
 			}
 			p := new(jsontext.Object)
@@ -103,17 +103,15 @@ func (o *object) addPatterns(d *draft) {
 	}
 }
 
-func (o *object) addFields(d *draft) {
+func (o *object) addFields(w *written) {
 	var fields []any
-	for _, c := range d.conditions {
-		if c.Test == Matches && len(fields) < len(d.fieldNames) { // <field> conditions are stored first, in the order of d.fieldNames
-			field := new(jsontext.Object)
-			field.Add("name", d.fieldNames[len(fields)])
-			field.Add("pattern", c.Pattern.String())
-			field.Add("type", c.Pattern.Language().String())
-			field.Add("negate", c.Negate)
-			fields = append(fields, field)
-		}
+	for _, f := range w.fields {
+		field := new(jsontext.Object)
+		field.Add("name", f.name)
+		field.Add("pattern", f.pattern.String())
+		field.Add("type", f.pattern.Language().String())
+		field.Add("negate", f.negate)
+		fields = append(fields, field)
 	}
 	if fields != nil {
 		o.Add("field", fields)

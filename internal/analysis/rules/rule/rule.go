@@ -32,14 +32,14 @@ type Rule struct {
 	// CountedBy lists the frequency rules that count the events of this rule.
 	CountedBy []Counter
 
-	draft *draft // the rule as parsed, kept for Tree.Config
+	written *written
 }
 
 // IsTriedLast reports whether the rule has accuracy="0", which puts it after its siblings.
-func (r *Rule) IsTriedLast() bool { return r.draft.accuracy == 0 }
+func (r *Rule) IsTriedLast() bool { return r.written.isTriedLast }
 
 // IsShipped reports whether the rule is of Testudo's ruleset, or overwrites such a rule.
-func (r *Rule) IsShipped() bool { return r.draft.isShipped }
+func (r *Rule) IsShipped() bool { return r.written.isShipped }
 
 // MaxFrequency is the highest frequency that a rule can have.
 const MaxFrequency = 9999

@@ -24,7 +24,6 @@ func (l *Loader) Tree() *Tree {
 	}
 	for i, d := range drafts {
 		t.All[i].CountedBy = counts.of(d)
-		d.places = nil // the rule keeps its draft, but needn't keep a second tree
 	}
 	l.chooseLiterals(t.All)
 	t.Roots = t.nodes(l.roots, finished)
@@ -38,7 +37,7 @@ func (l *Loader) Tree() *Tree {
 // finish converts a draft to a Rule, without its links to other rules.
 func (l *Loader) finish(d *draft) *Rule {
 	r := &Rule{
-		draft: d, Rule: d.shown, File: d.file, Line: d.line, Category: d.category,
+		written: d.written(), Rule: d.shown, File: d.file, Line: d.line, Category: d.category,
 		Conditions: d.finished(), NoAlert: d.noAlert, Ignore: int64(d.ignore),
 		Parts: l.subjects.parts(*d.description), Scenario: d.scenario,
 	}
