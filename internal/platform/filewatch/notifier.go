@@ -34,6 +34,7 @@ type Notifier struct {
 	mu     sync.Mutex
 	fd     int                           // descriptor of file; -1 after Close
 	marks  map[int32]map[*Watch][]string // by watch descriptor: the names of the entries that matter
+	mounts mountTable
 	buffer [4096]byte
 }
 
@@ -44,10 +45,11 @@ func Open() (*Notifier, error) {
 		return nil, os.NewSyscallError("inotify_init1", err)
 	}
 	n := &Notifier{
-		file:  os.NewFile(uintptr(fd), "inotify"),
-		limit: markLimit(),
-		fd:    fd,
-		marks: map[int32]map[*Watch][]string{},
+		file:   os.NewFile(uintptr(fd), "inotify"),
+		limit:  markLimit(),
+		fd:     fd,
+		marks:  map[int32]map[*Watch][]string{},
+		mounts: openMountTable(),
 	}
 	n.reader.Go(n.read)
 	return n, nil
@@ -71,6 +73,7 @@ func (n *Notifier) giveUp() {
 	defer n.mu.Unlock()
 	n.disarmAllLocked()
 	n.fd = -1
+	n.mounts.close()
 }
 
 // read handles events until the file is closed.

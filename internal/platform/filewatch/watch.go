@@ -33,8 +33,9 @@ type Watch struct {
 
 	// Guarded by n.mu.
 	isArmed bool      // the kernel watches the files, and has reported no change
-	renewAt time.Time // when IsDue renews the inotify watches
+	renewAt time.Time // when IsDue next calls arm
 	marks   []int32   // the kernel's watch descriptors
+	mounts  uint64    // the version of n.mounts before the marks were set
 }
 
 // Watch returns a Watch of paths, which needn't exist. The caller must close it.
@@ -120,10 +121,17 @@ func (w *Watch) Next(ctx context.Context, interval time.Duration) bool {
 }
 
 // arm asks the kernel to watch the paths. It walks them without the lock, because a network file
-// system may hang.
+// system may hang. It keeps the marks if the paths still lead to the same inodes.
 func (w *Watch) arm() {
 	w.n.mu.Lock()
+	mounts := w.n.mounts.version()
+	if w.isArmed && w.mounts == mounts {
+		w.renewAt = time.Now().Add(w.scanPause())
+		w.n.mu.Unlock()
+		return
+	}
 	w.disarmLocked(scanInterval)
+	w.mounts = mounts
 	w.isArmed = true
 	wakeup.Clear(w.changed)
 	w.n.mu.Unlock()
@@ -135,11 +143,16 @@ func (w *Watch) arm() {
 	if !w.isArmed { // a file has changed meanwhile
 		return
 	}
-	pause := scanInterval * time.Duration(1+len(w.marks)/marksPerScan)
+	pause := w.scanPause()
 	w.renewAt = time.Now().Add(pause)
 	if err != nil {
 		w.disarmLocked(pause)
 	}
+}
+
+// scanPause returns the time between two polls of unchanged files. The caller holds w.n.mu.
+func (w *Watch) scanPause() time.Duration {
+	return scanInterval * time.Duration(1+len(w.marks)/marksPerScan)
 }
 
 func (w *Watch) disarm(d time.Duration) {

@@ -5,8 +5,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -131,6 +134,44 @@ func TestIsDue_WithoutAnEvent(t *testing.T) {
 		if !w.IsDue() {
 			t.Errorf("%s: no look is due", name)
 		}
+	}
+}
+
+func TestIsDue_FollowsANewMount(t *testing.T) {
+	need.Mount.Require(t)
+	dir := t.TempDir()
+	n := open(t)
+	watches := []*Watch{n.Watch(dir + "/f"), n.Watch(dir + "/f")} // the kernel reports the mount only once
+	for _, w := range watches {
+		settle(t, w)
+	}
+
+	check.Must(t, unix.Mount("none", dir, "tmpfs", 0, "size=1m"))
+	defer func() { check.Must(t, unix.Unmount(dir, unix.MNT_DETACH)) }()
+	for _, w := range watches {
+		settle(t, w)
+	}
+	shell(t, dir, "echo >f")
+	for i, w := range watches {
+		if !w.IsDue() {
+			t.Errorf("watch %d misses a file on the new mount", i)
+		}
+	}
+}
+
+func TestIsDue_KeepsItsMarksAtARoutinePoll(t *testing.T) {
+	dir := t.TempDir()
+	w := open(t).Watch(dir + "/f")
+	settle(t, w)
+	marks, mounts := slices.Clone(w.marks), w.mounts
+
+	settle(t, w)
+	if w.mounts == mounts && !slices.Equal(w.marks, marks) { // another test may have mounted something
+		t.Errorf("the marks %v were replaced by %v", marks, w.marks)
+	}
+	shell(t, dir, "echo >f")
+	if !w.IsDue() {
+		t.Error("the kept marks miss a new file")
 	}
 }
 
