@@ -54,7 +54,6 @@ type walker struct {
 	nested bool
 	out    *Scan
 	pool   *hashPool
-	names  []byte // buffer for readNames
 	stat   unix.Stat_t
 }
 
@@ -181,7 +180,7 @@ func (w *walker) checkEntries(dir *sharedFD, d *directory, depth int) error {
 
 // list reads the names in the directory, drops the entries that are gone, and checks the others.
 func (w *walker) list(dir *sharedFD, d *directory, depth int) error {
-	names, err := readNames(dir.fd, w.names)
+	names, err := readNames(dir.fd, w.dirents[:])
 	if err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func (t *Tree) Scan(ctx context.Context) (*Scan, error) {
 	t.scanning.Lock()
 	defer t.scanning.Unlock()
 	out := &Scan{}
-	w := &walker{Tree: t, out: out, pool: newHashPool(ctx, t), names: make([]byte, 32<<10)}
+	w := &walker{Tree: t, out: out, pool: newHashPool(ctx, t)}
 	paths, all := t.changes()
 	paths = slices.AppendSeq(paths, maps.Keys(t.revisit))
 	sort.Strings(paths)

@@ -101,7 +101,8 @@ type Tree struct {
 	// mount, and is treated like a link.
 	mounted map[string]bool
 
-	scanning sync.Mutex // held by Scan; guards the fields down to cacheBroken
+	scanning sync.Mutex     // held by Scan; guards the fields down to cacheBroken
+	dirents  [32 << 10]byte // buffer for reading directories
 	roots    []itemRoot
 	last     *manifest.Manifest
 	edits    manifest.Edits // changes that last doesn't have yet
