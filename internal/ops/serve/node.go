@@ -370,7 +370,19 @@ func (r *runner) reportStart(built node.Node) func(ctx context.Context) error {
 			r.log.Logger().Debug("Can't notify systemd of readiness", "error", err)
 		}
 		r.Console.Started()
+		r.releaseStart(ctx)
 		return nil
+	}
+}
+
+// releaseStart returns the memory of the start, once the services have done their first work.
+func (r *runner) releaseStart(ctx context.Context) {
+	const settleTime = 5 * time.Second
+	if !lifecycle.Sleep(ctx, settleTime) {
+		return
+	}
+	if err := gctune.ReleaseStart(); err != nil {
+		r.log.Logger().Debug("Can't unmap the program's pages; they stay in the resident set.", "error", err)
 	}
 }
 

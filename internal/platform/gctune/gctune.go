@@ -43,6 +43,13 @@ func Tune() {
 	adjustAfterCollections()
 }
 
+// ReleaseStart returns the memory that only the start of the process has needed: its garbage, and the
+// pages of the program that it has touched. Call it once, when the start is over.
+func ReleaseStart() error {
+	debug.FreeOSMemory()
+	return unmapProgram()
+}
+
 // adjustAfterCollections updates the GC percentage after each collection. It uses a
 // finaliser that re-arms itself on a new object each time it runs.
 func adjustAfterCollections() {
