@@ -2,6 +2,7 @@ package pcre
 
 import (
 	"slices"
+	"sync"
 
 	"testudo/internal/platform/fold"
 )
@@ -89,10 +90,16 @@ type compiler struct {
 	references map[int]instruction // cache of compiler.backreference, by group
 }
 
+// drafts holds the slices in which programs grow. Growing each program from nothing would leave
+// garbage of all sizes between the finished programs, and the heap can't return such gaps.
+var drafts = sync.Pool{New: func() any { return new([]instruction) }}
+
 // compileProgram returns the program of a parsed pattern.
 func compileProgram(p *parser, root *node, unordered bool) (*compiler, error) {
 	c := &compiler{parser: p, limit: baseProgram + 2*len(p.pattern), slots: int32(p.groups) * 2, inLoop: -1, references: map[int]instruction{}}
 	c.unordered = unordered
+	draft := drafts.Get().(*[]instruction)
+	c.program = (*draft)[:0]
 	if p.stateful {
 		c.statefulProgram(root)
 	} else {
@@ -104,7 +111,36 @@ func compileProgram(p *parser, root *node, unordered bool) (*compiler, error) {
 	}
 	c.setFollow()
 	markJoins(c.program)
+
+	*draft = c.program
+	c.program = compacted(c.program)
+	clear(*draft)
+	drafts.Put(draft)
 	return c, nil
+}
+
+// compacted returns a copy of a program without spare capacity. Its instructions share equal sets, and
+// their sets don't keep the parsed nodes in memory.
+func compacted(draft []instruction) []instruction {
+	copies := map[set]*set{}
+	share := func(s *set) *set {
+		if s == nil {
+			return nil
+		}
+		shared := copies[*s]
+		if shared == nil {
+			shared = new(*s)
+			copies[*s] = shared
+		}
+		return shared
+	}
+	program := slices.Clone(draft)
+	for i := range program {
+		in := &program[i]
+		in.set = share(in.set)
+		in.follow = share(in.follow)
+	}
+	return program
 }
 
 func (c *compiler) isFull() bool { return len(c.program) > c.limit || c.visits > 16*c.limit }
