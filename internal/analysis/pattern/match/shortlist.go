@@ -8,9 +8,9 @@ import (
 // shortlist finds the few alternatives of an OS_Match or OS_Regex pattern that can match a
 // text, so that the cost of a search doesn't grow with their number.
 type shortlist struct {
-	all        []int32 // the index of each alternative
-	unanchored int     // how many of them search the whole text
-	scanner    *Scanner
+	all        []int32         // the index of each alternative
+	unanchored int             // how many of them search the whole text
+	scanner    func() *Scanner // builds the Scanner on first use; nil if there are too few alternatives
 	sets       sync.Pool
 }
 
@@ -21,7 +21,7 @@ func (l *shortlist) prepare(literals []string, unanchored int) {
 		l.all[i] = int32(i)
 	}
 	if unanchored >= 3 || len(literals) >= 12 {
-		l.scanner = NewScanner(literals)
+		l.scanner = sync.OnceValue(func() *Scanner { return NewScanner(literals) })
 	}
 }
 
@@ -38,7 +38,7 @@ func (l *shortlist) scan(text string) *Set {
 	if found == nil {
 		found = new(Set)
 	}
-	l.scanner.Scan(text, found)
+	l.scanner().Scan(text, found)
 	slices.Sort(found.members)
 	return found
 }
