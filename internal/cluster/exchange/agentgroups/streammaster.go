@@ -64,14 +64,15 @@ func (c *batchCache) forget() {
 
 // announce wakes the links of the subscribed workers after changes, and once in each interval.
 func (m *Master) announce(ctx context.Context) {
-	tick := time.NewTicker(m.cfg.Interval)
-	defer tick.Stop()
-	for wakeup.WaitUntil(ctx, m.stream.MembershipsChanged(), tick.C) {
+	for wakeup.WaitUntil(ctx, m.stream.MembershipsChanged(), lifecycle.Tick(m.cfg.Interval)) {
 		m.batches.forget()
-		for _, c := range m.subscribed() {
+		links := m.subscribed()
+		for _, c := range links {
 			wakeup.Notify(c.wake)
 		}
-		lifecycle.Sleep(ctx, batchPause)
+		if len(links) > 0 {
+			lifecycle.Sleep(ctx, batchPause)
+		}
 	}
 }
 

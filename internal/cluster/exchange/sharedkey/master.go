@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/transport/wire"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ledger"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/wakeup"
@@ -207,7 +208,7 @@ func (m *Master) Run(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			failures.Fail(m.cfg.Log, slog.LevelWarn, "Can't save the cluster's shared key; trying again.", slog.Any("error", err))
 		}
-		wakeup.WaitUntil(ctx, changed, time.After(retryTime))
+		wakeup.WaitUntil(ctx, changed, time.After(lifecycle.Aligned(retryTime)))
 	}
 	return nil
 }

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/installation/wazuhversion"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
+	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
 )
@@ -328,8 +329,6 @@ func (m *Master) register(ctx context.Context, h session.Hello, s *session.Sessi
 // checkKeepAlives closes the sessions of workers that have fallen silent.
 func (m *Master) checkKeepAlives(ctx context.Context) {
 	log := m.cfg.Log.With(logging.Task("Keep alive"))
-	tick := time.NewTicker(m.cfg.CheckEvery)
-	defer tick.Stop()
 	for {
 		log.Debug("Calculating.")
 		for _, w := range m.members.all() {
@@ -339,9 +338,7 @@ func (m *Master) checkKeepAlives(ctx context.Context) {
 			}
 		}
 		log.Debug("Calculated.")
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !lifecycle.Sleep(ctx, lifecycle.Aligned(m.cfg.CheckEvery)) {
 			return
 		}
 	}
