@@ -1,7 +1,6 @@
 package spool
 
 import (
-	"cmp"
 	"errors"
 	"log/slog"
 	"os"
@@ -194,7 +193,11 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 // filled the disk could never be emptied, because no alert could be written.
 func (s *Spool) setLimit() {
 	s.limit = s.o.MaxBytes
-	if disk := cmp.Or(diskreserve.At(s.dir), diskreserve.At(filepath.Dir(s.dir))); disk.Total > 0 {
+	disk := diskreserve.At(s.dir)
+	if disk.Total == 0 { // somebody has deleted the directory
+		disk = diskreserve.At(filepath.Dir(s.dir))
+	}
+	if disk.Total > 0 {
 		s.limit = min(s.limit, max((disk.Room()+s.total)/2, s.total, minSegment))
 	}
 }
