@@ -223,7 +223,7 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 
 	o := m.current().snapshot(m.cfg.Catalogue.node)
 	o.Restored = m.cfg.Catalogue.restoredAt
-	digest := o.digest()
+	digest := sync.OnceValue(o.digest) // only workers need it
 	m.cfg.Bucket.NoteNodes(o.nodes())
 
 	_, gaps := fanout.Ask(ctx, m.cfg.Cluster, fanout.Question[struct{}]{
@@ -233,7 +233,7 @@ func (m *Master) round(ctx context.Context, limit time.Duration) []fanout.Gap {
 			return struct{}{}, m.check(ctx, o.Master, m.cfg.Catalogue.answer)
 		},
 		Worker: func(ctx context.Context, s *session.Session) (struct{}, error) {
-			return struct{}{}, m.check(ctx, s.Name(), m.withSnapshot(askerOf(s), o, digest))
+			return struct{}{}, m.check(ctx, s.Name(), m.withSnapshot(askerOf(s), o, digest()))
 		},
 	})
 	for _, gap := range gaps {

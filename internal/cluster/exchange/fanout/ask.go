@@ -89,6 +89,10 @@ func askSelf[A any](ctx context.Context, c *Cluster, q Question[A]) (none A, err
 
 // inParallel calls do for 0 to n-1, at most maxParallel at a time, and waits for all calls.
 func inParallel(n int, do func(i int)) {
+	if n == 1 { // a single node asks itself several times a second, and each goroutine has to grow its stack
+		do(0)
+		return
+	}
 	slots := make(chan struct{}, maxParallel)
 	var running sync.WaitGroup
 	for i := range n {

@@ -173,9 +173,11 @@ type Forecaster interface {
 
 // addComponents adds the findings about the election and the version, and those of each Explainer.
 // The remark names the components that are stuck. They are no problem, because a busy disk stalls too.
-func (r *Report) addComponents(registry *status.Registry) {
+// It returns the election, or nil.
+func (r *Report) addComponents(registry *status.Registry) *Election {
 	electors, stuckElectors := status.Snapshots[Elector](registry)
-	for _, f := range electionOf(electors).Findings() {
+	election := electionOf(electors)
+	for _, f := range election.Findings() {
 		r.add(f)
 	}
 	finders, stuckFinders := status.Snapshots[interface{ findings() []Finding }](registry)
@@ -195,6 +197,7 @@ func (r *Report) addComponents(registry *status.Registry) {
 		}
 	}
 	r.remarkOnStuck(slices.Concat(stuckElectors, stuckFinders, stuckForecasters, stuckExplainers))
+	return election
 }
 
 // remarkOnStuck adds a sentence about the components whose findings the report lacks.

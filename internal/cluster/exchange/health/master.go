@@ -186,14 +186,13 @@ func (m *Master) reportSelf(registry Registry, verdict clockVerdict) Report {
 		Auth:    AuthOf(m.cfg.Identity.Has()),
 		Checked: true,
 	}
-	if e := FindElection(m.cfg.Components); e != nil {
-		r.Witnesses = e.witnesses
-	}
 	if m.cfg.Remark != nil { // while the disk hangs, the report goes without a remark
 		r.Remark, _ = diskwatch.Call(m.cfg.Cluster.Disks, &m.remarkGuard, diskwatch.Moment, m.cfg.Remark)
 	}
 	r.addConditions(m.cfg.Health.All(), onThisNode)
-	r.addComponents(m.cfg.Components)
+	if e := r.addComponents(m.cfg.Components); e != nil {
+		r.Witnesses = e.witnesses
+	}
 	r.addClock(verdict)
 	r.Summary = fmt.Sprintf("%s is the master and is running.", m.name)
 	if r.State != Well {
