@@ -36,7 +36,7 @@ func New(c Config) (*Agent, error) {
 		a.counter.Global = uint32(time.Now().Unix())
 	}
 	a.out.limit = c.Buffer
-	a.shared.Store(&sharedSums{merged: "x"})
+	a.shared.Store(sumsOf(c.Merged))
 	return a, nil
 }
 

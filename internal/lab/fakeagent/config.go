@@ -31,6 +31,9 @@ type Config struct {
 	System  string   // OS description in keep-alives; default Debian 12 with the agent's name
 	Labels  []string // label lines to send in keep-alives, such as `"site":berlin`
 
+	// Merged is the merged.mg that the agent has already. Without it, the node sends its own.
+	Merged []byte
+
 	NotifyTime    time.Duration // interval between keep-alives; default 10 s
 	Silence       time.Duration // reconnect if the node sends nothing for this long; default 60 s
 	AckTimeout    time.Duration // time to wait for the reply to the start-up message; default 60 s

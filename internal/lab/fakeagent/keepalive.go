@@ -36,7 +36,19 @@ func (l *link) keepAlive() {
 		l.due = now.Add(l.a.c.NotifyTime)
 	}
 	l.timer.Reset(l.due.Sub(now))
-	l.keepaliveAt.Store(now.UnixNano())
+	l.queueKeepalive()
+}
+
+// KeepAlive sends a keep-alive now, besides those of Config.NotifyTime. It does nothing while the
+// agent is disconnected.
+func (a *Agent) KeepAlive() {
+	if l := a.out.connection(); l != nil {
+		l.queueKeepalive()
+	}
+}
+
+func (l *link) queueKeepalive() {
+	l.keepaliveAt.Store(time.Now().UnixNano())
 	l.a.out.addControl(l.a.keepaliveText(l.conn.LocalAddr()))
 }
 

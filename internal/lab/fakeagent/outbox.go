@@ -85,6 +85,13 @@ func (o *outbox) open(l *link) {
 	o.wake()
 }
 
+// connection returns the open connection, or nil.
+func (o *outbox) connection() *link {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.link
+}
+
 // close stops sending and returns the closeMode that the agent requested, if any.
 func (o *outbox) close() closeMode {
 	o.mu.Lock()

@@ -17,6 +17,16 @@ type sharedSums struct {
 	config string // sum of the agent.conf inside it; "" if there is none
 }
 
+// sumsOf returns the sums of a merged.mg with the given content, which is nil if there is no such file.
+func sumsOf(merged []byte) *sharedSums {
+	if merged == nil {
+		return &sharedSums{merged: "x"}
+	}
+	p := newPush("")
+	p.add(merged)
+	return p.currentSums()
+}
+
 // push is a file being received from the node. Only its checksums are kept.
 type push struct {
 	name, sum string
@@ -83,7 +93,12 @@ func (p *push) sums() *sharedSums {
 	if p == nil || p.name != layout.MergedName || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
 		return nil
 	}
-	s := &sharedSums{merged: p.sum}
+	return p.currentSums()
+}
+
+// currentSums returns the checksums of the content so far.
+func (p *push) currentSums() *sharedSums {
+	s := &sharedSums{merged: hex.EncodeToString(p.whole.Sum(nil))}
 	if p.config != nil {
 		s.config = hex.EncodeToString(p.config.Sum(nil))
 	}
