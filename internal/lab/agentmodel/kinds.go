@@ -132,3 +132,44 @@ var (
 		`"address":"10.0.0.5","broadcast":"10.0.0.255","iface":"eth%d","netmask":"255.255.255.0","proto":0`,
 		func(r row) []any { return []any{r.number} })
 )
+
+// listeningSockets is the number of rows in a table of sockets that aren't connections.
+const listeningSockets = 8
+
+// These tables are those of an agent of 4.14, which also reports its connections among the ports.
+var (
+	sockets = inventoryKind("ports", ports.table, ports.keyColumn, row.id,
+		`"inode":%d,"local_ip":"10.0.0.5","local_port":%d,"pid":%d,"process":%q,"protocol":"tcp","rx_queue":%d,"tx_queue":0,%s`,
+		func(r row) []any {
+			peer := `"remote_ip":"10.0.0.9","remote_port":5432,"state":"established"`
+			if r.number <= listeningSockets {
+				peer = `"remote_ip":"0.0.0.0","remote_port":0,"state":"listening"`
+			}
+			return []any{20_000 + r.number, 1024 + r.number%60_000, r.pid(), r.program(), r.below(10), peer}
+		})
+
+	users = inventoryKind("users", "sys_users", "user_name", row.account,
+		`"host_ip":"10.0.0.5","login_status":0,"process_pid":0,"user_auth_failed_count":0,"user_auth_failed_timestamp":0.0,`+
+			`"user_created":0.0,"user_full_name":%[1]q,"user_group_id":%[2]d,"user_group_id_signed":%[2]d,"user_groups":%[1]q,`+
+			`"user_home":"/var/lib/%[1]s","user_id":%[2]d,"user_is_hidden":0,"user_is_remote":1,"user_last_login":0,"user_name":%[1]q,`+
+			`"user_password_max_days_between_changes":99999,"user_password_status":"locked","user_shell":"/usr/sbin/nologin",`+
+			`"user_uid_signed":%[2]d`,
+		func(r row) []any { return []any{r.account(), 100 + r.number} })
+
+	groups = inventoryKind("groups", "sys_groups", "group_name", row.account,
+		`"group_id":%[2]d,"group_id_signed":%[2]d,"group_is_hidden":0,"group_name":%[1]q,"group_users":%[1]q`,
+		func(r row) []any { return []any{r.account(), 100 + r.number} })
+
+	services = inventoryKind("services", "sys_services", "item_id", row.id,
+		`"file_path":"/lib/systemd/system/%[1]s.service","process_executable":"/lib/systemd/system/%[1]s.service",`+
+			`"service_description":"The service %[1]s","service_enabled":"enabled","service_id":%[1]q,"service_name":%[1]q,`+
+			`"service_object_path":"/org/freedesktop/systemd1/unit/%[1]s_2eservice","service_state":"active",`+
+			`"service_sub_state":"running","service_target_address":"/","service_target_ephemeral_id":0`,
+		func(r row) []any { return []any{r.account()} })
+
+	// A server has no browser, so this table only ever is empty.
+	browserExtensions = inventoryKind("browser_extensions", "sys_browser_extensions", "item_id", row.id,
+		`"package_name":%q`, func(r row) []any { return []any{r.account()} })
+)
+
+func (r row) account() string { return r.program() + strconv.Itoa(int(r.number)) }

@@ -59,7 +59,12 @@ func (p *policy) scan(random *rand.Rand, all bool) (messages []eventmix.Event) {
 			messages = append(messages, p.check(i))
 		}
 	}
-	return append(messages, p.summary(), policyMessage(`{"type":"policies","policies":[%q]}`, policyID))
+	return append(messages, p.conclusion()...)
+}
+
+// conclusion returns the messages that end each scan, even one without changes.
+func (p *policy) conclusion() []eventmix.Event {
+	return []eventmix.Event{p.summary(), policyMessage(`{"type":"policies","policies":[%q]}`, policyID)}
 }
 
 func policyMessage(format string, values ...any) eventmix.Event {

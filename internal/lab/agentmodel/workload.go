@@ -68,8 +68,8 @@ func NewWorkload(mix string, agents, rows int) (*Workload, error) {
 
 // changeRows modifies some random rows of t, and replaces some others by new rows. It
 // appends the events to messages.
-func (w *Workload) changeRows(messages []eventmix.Event, t *Table, modify, replace int) []eventmix.Event {
-	rows := w.random.Perm(t.Len())
+func changeRows(random *rand.Rand, messages []eventmix.Event, t *Table, modify, replace int) []eventmix.Event {
+	rows := random.Perm(t.Len())
 	for _, i := range rows[:modify] {
 		messages = append(messages, t.Modify(i))
 	}
@@ -84,7 +84,9 @@ func (w *Workload) changeRows(messages []eventmix.Event, t *Table, modify, repla
 }
 
 // scanFiles modifies six files, deletes two and adds two.
-func (w *Workload) scanFiles(h *host) []eventmix.Event { return w.changeRows(nil, h.tables[0], 6, 2) }
+func (w *Workload) scanFiles(h *host) []eventmix.Event {
+	return changeRows(w.random, nil, h.tables[0], 6, 2)
+}
 
 // scanInventory modifies a third of the processes, a tenth of the ports, and the rows
 // with counters. It replaces a tenth of the processes and ports, and 0.5% of the packages.
@@ -93,11 +95,11 @@ func (w *Workload) scanInventory(h *host) (messages []eventmix.Event) {
 		n := t.Len()
 		switch t.kind {
 		case processes:
-			messages = w.changeRows(messages, t, n/3, n/10)
+			messages = changeRows(w.random, messages, t, n/3, n/10)
 		case ports:
-			messages = w.changeRows(messages, t, n/10, n/10)
+			messages = changeRows(w.random, messages, t, n/10, n/10)
 		case packages:
-			messages = w.changeRows(messages, t, 0, n/200)
+			messages = changeRows(w.random, messages, t, 0, n/200)
 		case system, hardware, networkInterface:
 			messages = append(messages, t.Modify(0))
 		}
