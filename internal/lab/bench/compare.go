@@ -19,6 +19,7 @@ type CompareOptions struct {
 	Program string   // Testudo's executable; "" for this one
 	Rows    []string // some of CompareRows; empty for all
 	Agents  int      // number of agents that the events come from
+	Fleet   int      // number of agents in the row FleetRow
 	Runs    int      // least number of runs in a row; 0 for the row's default
 	Scale   float64  // factor on the length of each run
 	Dir     string   // directory below which the managers are installed; "" for the temporary one
@@ -27,11 +28,12 @@ type CompareOptions struct {
 }
 
 // load describes a row of the comparison: a flood of the event socket, a steady rate from
-// connected agents, or no events.
+// connected agents, a script for agents with filled databases, or no events.
 type load struct {
 	name, title string
 	mix         string
 	runs        int
+	agents      int
 
 	events int // in a run of a flood
 	window int // events of a flood that may wait for the analysis
@@ -39,7 +41,12 @@ type load struct {
 	rate  int           // events a second from all agents
 	burst int           // events that an agent sends at once
 	time  time.Duration // duration of a run that isn't a flood
+
+	files int // of each agent that only repeats their checksum
 }
+
+// FleetRow is the name of the row with the quiet fleet.
+const FleetRow = "fleet"
 
 const agentsMix = "sshd:20,sudo:8,noise:14,web:30,security:20,syscheck:8"
 
@@ -51,6 +58,9 @@ var comparedLoads = []load{
 	{name: "powershell", title: "PowerShell, 8 KB", mix: "powershell:1", runs: 3, events: 2000, window: 300},
 	{name: "200", title: "a node at 200/s", mix: agentsMix, runs: 1, rate: 200, burst: 1, time: time.Minute},
 	{name: "2000", title: "a node at 2,000/s", mix: agentsMix, runs: 1, rate: 2000, burst: 4, time: 25 * time.Second},
+	{name: FleetRow, title: "a quiet fleet", runs: 1, time: 2 * time.Minute},
+	{name: "checksum", title: "checksum, 3,000 files", runs: 5, files: 3000, time: 2 * time.Second},
+	{name: "checksum-large", title: "checksum, 30,000 files", runs: 5, files: 30_000, time: 2 * time.Second},
 	{name: "idle", title: "idle, each second", runs: 1, time: 2 * time.Minute}, // the period of an idle node's garbage collection
 }
 
@@ -63,8 +73,13 @@ func CompareRows() []string {
 	return names
 }
 
-func (l load) isFlood() bool { return l.window > 0 }
-func (l load) isIdle() bool  { return l.mix == "" }
+func (l load) isFlood() bool    { return l.window > 0 }
+func (l load) isFleet() bool    { return l.name == FleetRow }
+func (l load) isScripted() bool { return l.isFleet() || l.files > 0 }
+func (l load) isIdle() bool     { return l.mix == "" && !l.isScripted() }
+
+// hasNight reports whether the load raises alerts, which cause work at night.
+func (l load) hasNight() bool { return l.mix != "" || l.isFleet() }
 
 // isLight reports whether both managers can take the load at once without competing for a core.
 func (l load) isLight() bool { return !l.isFlood() && l.rate <= 200 }
@@ -73,6 +88,12 @@ func (l load) isLight() bool { return !l.isFlood() && l.rate <= 200 }
 func (l load) adjusted(o CompareOptions) load {
 	if o.Runs > 0 {
 		l.runs = o.Runs
+	}
+	l.agents = o.Agents
+	if l.isFleet() { // its runs follow each other without a pause
+		l.agents = o.Fleet
+		l.time *= time.Duration(l.runs)
+		l.runs = 1
 	}
 	l.time = scaled(l.time, o.Scale)
 	l.events = int(float64(l.events)*o.Scale) + int(float64(l.rate)*l.time.Seconds())
@@ -93,6 +114,8 @@ func (l load) dayLength(o CompareOptions) time.Duration {
 	switch {
 	case l.isIdle():
 		return longestDay
+	case l.isScripted(): // each manager's day is cut short after its turn
+		return 50*time.Minute + 2*time.Duration(l.runs)*run
 	case l.isFlood():
 		run += scaled(1500*time.Millisecond, o.Scale)
 	}
@@ -105,8 +128,8 @@ func (l load) dayLength(o CompareOptions) time.Duration {
 	return start + l.ramp() + time.Duration(l.runs)*run
 }
 
-// Compare measures the CPU time that Testudo and Wazuh take for the same events, by day and with
-// the nightly work on the alerts (docs/reference/bench.md#bench-wazuh).
+// Compare measures the CPU time and the disk writes that Testudo and Wazuh take for the same events,
+// by day and with the nightly work on the alerts (docs/reference/bench.md#bench-wazuh).
 func Compare(ctx context.Context, o CompareOptions) (*CompareReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	queue, _ := os.ReadFile("/proc/sys/net/unix/max_dgram_qlen") // the report omits an unknown value
@@ -127,7 +150,7 @@ func Compare(ctx context.Context, o CompareOptions) (*CompareReport, error) {
 func compareLoad(ctx context.Context, o CompareOptions, l load, report *CompareReport) error {
 	for length := l.dayLength(o); length <= longestDay; length *= 2 {
 		o.Progress(l.title + ": starting")
-		d := &comparedDay{o: o, load: l, zone: zoneWithMidnight(time.Now().Add(length)), keys: sharedKeys(o.Agents)}
+		d := &comparedDay{o: o, load: l, zone: zoneWithMidnight(time.Now().Add(length)), keys: sharedKeys(l.agents)}
 		err := d.measure(ctx, report)
 		if !errors.Is(err, errMidnight) {
 			return err

@@ -34,16 +34,16 @@ func TestCompareReport_NamesTheWeakestRowAndUnequalWork(t *testing.T) {
 	result := func(day, night float64, analysed, alerts int) *CompareResult {
 		r := &CompareResult{Night: night, Sent: 10, Analysed: analysed, Alerts: alerts}
 		for _, us := range []float64{9 * day, day, day / 2} {
-			r.addRun(us, time.Second)
+			r.addRun(us, 10*us, time.Second)
 		}
 		return r
 	}
 	r := CompareReport{Wazuh: "4.14.7"}
-	r.add(CompareRow{Name: "a", Title: "A", Events: 3, Wazuh: result(80, 10, 10, 5), Testudo: result(10, 20, 10, 5)})
+	r.add(CompareRow{Name: "a", Title: "A", Events: 3, HasNight: true, Wazuh: result(80, 10, 10, 5), Testudo: result(10, 20, 10, 5)})
 	if table := strings.Join(strings.Fields(r.Table(0)), " "); !r.OK() || !strings.Contains(table, "A 80.0 10.0 8.0 90.0 30.0 3.0") {
 		t.Error(table)
 	}
-	r.add(CompareRow{Name: "b", Title: "B", Events: 3, Wazuh: result(40, 0, 9, 4), Testudo: result(10, 0, 10, 5)})
+	r.add(CompareRow{Name: "b", Title: "B", Events: 3, HasNight: true, Wazuh: result(40, 0, 9, 4), Testudo: result(10, 0, 10, 5)})
 	want := []string{"B: Wazuh analysed only 9 of 10 events.", "B: Wazuh raised 4 alerts, and Testudo 5."}
 	if r.Weakest != "a" || !slices.Equal(r.Problems, want) || strings.Contains(r.Table(0), "every event") {
 		t.Error(r.Table(0))

@@ -40,24 +40,21 @@ func (d *comparedDay) measure(ctx context.Context, report *CompareReport) (err e
 			err = errors.Join(err, cleanup())
 		}
 	}()
-	row := CompareRow{Name: d.load.name, Title: d.load.title, Events: d.load.events}
+	// wazuh-remoted also keeps the counter files of some agents open.
+	if err := allowFiles(len(d.keys) * 3 / 2); err != nil {
+		return err
+	}
+	row := CompareRow{Name: d.load.name, Title: d.load.title, Agents: d.load.agents, Events: d.load.events, HasNight: d.load.hasNight()}
 	if report.Wazuh, err = d.start(ctx, &row); err != nil {
 		return err
 	}
-
-	day, cancel := context.WithDeadline(ctx, d.zone.midnight)
-	defer cancel()
-	err = d.runAll(day)
-	if ctx.Err() == nil && !time.Now().Before(d.zone.midnight) {
-		return errMidnight
+	if d.load.isScripted() {
+		err = d.playScript(ctx, &row)
+	} else {
+		err = d.dayAndNight(ctx)
 	}
 	if err != nil {
 		return err
-	}
-	if !d.load.isIdle() {
-		if err := d.night(ctx); err != nil {
-			return err
-		}
 	}
 	for _, s := range d.sides {
 		d.o.Progress(fmt.Sprintf("%s: %s takes %s us by day, and %s at night",
@@ -65,6 +62,20 @@ func (d *comparedDay) measure(ctx context.Context, report *CompareReport) (err e
 	}
 	report.add(row)
 	return nil
+}
+
+// dayAndNight takes all managers through the runs, and through the night at the zone's midnight.
+func (d *comparedDay) dayAndNight(ctx context.Context) error {
+	day, cancel := context.WithDeadline(ctx, d.zone.midnight)
+	defer cancel()
+	err := d.runAll(day)
+	if ctx.Err() == nil && !time.Now().Before(d.zone.midnight) {
+		return errMidnight
+	}
+	if err != nil || !d.load.hasNight() {
+		return err
+	}
+	return d.night(ctx)
 }
 
 // start starts the managers, whose results will go into row, and returns Wazuh's version.
@@ -96,7 +107,7 @@ func (d *comparedDay) start(ctx context.Context, row *CompareRow) (version strin
 		return "", err
 	}
 	d.cleanups = append(d.cleanups, f.Close)
-	node := comparedNode{f.Master(), d.zone}
+	node := &comparedNode{Node: f.Master(), zone: d.zone, zoneFile: zoneFileIn(dir)}
 	if err := node.start(ctx); err != nil {
 		return "", err
 	}
@@ -109,10 +120,10 @@ func (d *comparedDay) addSide(ctx context.Context, name string, m manager, home,
 	if err != nil {
 		return nil, err
 	}
-	d.cleanups = append(d.cleanups, target.close)
 	target.pids = m.processes()
 	s := &side{name: name, manager: m, target: target, address: address, load: d.load, disconnect: func() {}}
 	d.sides = append(d.sides, s)
+	d.cleanups = append(d.cleanups, func() error { return s.target.close() }) // a restart replaces the target
 	return &s.result, nil
 }
 
@@ -199,14 +210,16 @@ func (d *comparedDay) night(ctx context.Context) error {
 	if err := poll.Sleep(ctx, time.Until(d.zone.midnight)); err != nil {
 		return err
 	}
-	patience := scaled(5*time.Minute, max(1, d.o.Scale*float64(d.load.runs)))
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, d.nightPatience())
 	defer cancel()
-	if err := d.each(ctx, true, func(ctx context.Context, s *side) error { return s.night(ctx) }); err != nil {
+	err := d.each(ctx, true, func(ctx context.Context, s *side) error { return s.night(ctx, float64(s.result.Sent)) })
+	if err != nil {
 		return fmt.Errorf("wait for the nightly work: %w", err)
 	}
-	return d.each(ctx, true, func(_ context.Context, s *side) (err error) {
-		s.result.Alerts, s.result.Bytes, err = dayFiles{s.target.home, d.zone}.count()
-		return err
-	})
+	return d.each(ctx, true, func(_ context.Context, s *side) error { return s.countAlerts(d.zone) })
+}
+
+// nightPatience bounds the wait for the nightly work.
+func (d *comparedDay) nightPatience() time.Duration {
+	return scaled(5*time.Minute, max(1, d.o.Scale*float64(d.load.runs)))
 }

@@ -24,12 +24,16 @@ import (
 // of an earlier release.
 type comparedNode struct {
 	*localcluster.Node
-	zone zone
+	zone      zone
+	zoneFile  string        // the node reads it at its start
+	startTime time.Duration // of the last start
 }
+
+func zoneFileIn(dir string) string { return filepath.Join(dir, "zone") }
 
 // newComparedFleet installs one node below dir.
 func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone, keys []agent.Key) (*localcluster.Cluster, error) {
-	zoneFile := filepath.Join(dir, "zone")
+	zoneFile := zoneFileIn(dir)
 	if err := os.WriteFile(zoneFile, z.file(), 0o640); err != nil {
 		return nil, err
 	}
@@ -48,6 +52,12 @@ func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone,
 		)
 		if err := rewrite(filepath.Join(n.Home, config.ConfPath), ruleset); err != nil {
 			return err
+		}
+		if o.Wazuh == "" { // the sampling of locks would distort a comparison
+			profiles := strings.NewReplacer("#profiles: false", "profiles: true")
+			if err := rewrite(filepath.Join(n.Home, layout.Settings), profiles); err != nil {
+				return err
+			}
 		}
 		// The pause after midnight only has to cover the rotation.
 		return os.WriteFile(filepath.Join(n.Home, layout.LocalInternalOptions), []byte("monitord.day_wait=2\n"), 0o640)
@@ -73,7 +83,9 @@ func listElements(home string) (elements string, err error) {
 }
 
 // start starts the node, and waits until it analyses events. With a broken ruleset it never does.
-func (n comparedNode) start(ctx context.Context) error {
+func (n *comparedNode) start(ctx context.Context) error {
+	began := time.Now()
+	defer func() { n.startTime = time.Since(began) }()
 	if err := n.Start(); err != nil {
 		return err
 	}
@@ -86,9 +98,13 @@ func (n comparedNode) start(ctx context.Context) error {
 	return waitForRules(ctx, n.Home)
 }
 
-func (n comparedNode) processes() []int { return []int{n.PID()} }
+func (n *comparedNode) processes() []int { return []int{n.PID()} }
 
-func (n comparedNode) isIndexed() bool {
+func (n *comparedNode) String() string {
+	return fmt.Sprintf("process %d, metrics at http://%s", n.PID(), n.Metrics)
+}
+
+func (n *comparedNode) isIndexed() bool {
 	dir := alertindex.Dir{Home: n.Home}
 	listing, err := dir.List()
 	if err != nil {
@@ -110,11 +126,39 @@ func (n comparedNode) isIndexed() bool {
 	return true
 }
 
-func (n comparedNode) finishDay(ctx context.Context) (time.Duration, error) {
+func (n *comparedNode) replaceDatabases(ctx context.Context, replace func() error) error {
+	if err := n.Stop(ctx); err != nil {
+		return err
+	}
+	if err := replace(); err != nil {
+		return err
+	}
+	return n.start(ctx)
+}
+
+// shortenDay restarts the node in a zone that leaves it time to start and to come to rest.
+func (n *comparedNode) shortenDay(ctx context.Context) (time.Time, error) {
+	if err := n.Stop(ctx); err != nil {
+		return time.Time{}, err
+	}
+	n.zone = n.zone.until(time.Now().Add(3*n.startTime + 4*time.Second))
+	if err := os.WriteFile(n.zoneFile, n.zone.file(), 0o640); err != nil {
+		return time.Time{}, err
+	}
+	if err := n.start(ctx); err != nil {
+		return time.Time{}, err
+	}
+	if time.Now().After(n.zone.midnight) {
+		return time.Time{}, errMidnight
+	}
+	return n.zone.midnight, nil
+}
+
+func (n *comparedNode) finishDay(ctx context.Context) (expense, error) {
 	// Without an event, the node would keep yesterday's files open for a minute.
 	err := unixsock.SendDatagram(ctx, filepath.Join(n.Home, layout.EventSocket), []byte("1:bench:a new day"), eventSettle)
 	if err != nil {
-		return 0, err
+		return expense{}, err
 	}
-	return 0, dayFiles{n.Home, n.zone}.awaitFinished(ctx, n.PID())
+	return expense{}, dayFiles{n.Home, n.zone}.awaitFinished(ctx, n.PID())
 }

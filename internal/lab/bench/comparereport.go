@@ -24,22 +24,30 @@ type CompareReport struct {
 type CompareRow struct {
 	Name      string         `json:"name"`
 	Title     string         `json:"title"`
-	Events    int            `json:"events"` // in each run
+	Agents    int            `json:"agents"`
+	Events    int            `json:"events"`                      // in each run
+	PerSecond float64        `json:"events_per_second,omitempty"` // of the quiet fleet
+	HasNight  bool           `json:"has_night"`
 	Wazuh     *CompareResult `json:"wazuh,omitempty"`
 	Testudo   *CompareResult `json:"testudo"`
 	ByDay     float64        `json:"ratio_by_day,omitempty"`
 	WithNight float64        `json:"ratio_with_night,omitempty"`
 }
 
-// CompareResult is the result of one manager. CPU times are for an event, or for an idle second.
-// The counts cover the whole day, with its warm-up.
+// CompareResult is the result of one manager. CPU times and written bytes are for an event, or for
+// an idle second. The counts cover the whole day, with its warm-up.
 type CompareResult struct {
 	Day     float64 `json:"day_us"`   // the median of Runs
 	Night   float64 `json:"night_us"` // in addition to Day
 	Runs    Samples `json:"runs_us"`
 	Seconds Samples `json:"runs_seconds"` // until the rules had seen a run's events
 
-	FellBehind bool `json:"fell_behind,omitempty"` // it didn't keep up with a steady rate
+	Written      float64 `json:"day_written_bytes"`   // the mean of the runs, because the kernel counts a page once until it has flushed it
+	NightWritten float64 `json:"night_written_bytes"` // in addition to Written
+	Memory       int64   `json:"memory_bytes"`        // resident at the end of the last run
+
+	FellBehind bool     `json:"fell_behind,omitempty"` // it didn't keep up with a steady rate
+	Faults     []string `json:"faults,omitempty"`      // what its agents have seen go wrong
 
 	Sent     int   `json:"sent"`
 	Analysed int   `json:"analysed"`
@@ -47,23 +55,26 @@ type CompareResult struct {
 	Bytes    int64 `json:"bytes"` // size of alerts.json and alerts.log
 }
 
-func (r *CompareResult) addRun(us float64, took time.Duration) {
+func (r *CompareResult) addRun(us, written float64, took time.Duration) {
 	r.Runs = append(r.Runs, us)
+	r.Written += (written - r.Written) / float64(len(r.Runs))
 	r.Seconds.Add(took)
 	r.Day = r.Runs.Median()
 }
 
 func (r *CompareResult) total() float64 { return r.Day + r.Night }
 
+func (r *CompareResult) totalWritten() float64 { return r.Written + r.NightWritten }
+
 func (r CompareRow) lowerRatio() float64 { return min(r.ByDay, r.WithNight) }
 
 // add computes a row's ratios, and checks that the managers have done the same work.
 func (r *CompareReport) add(row CompareRow) {
-	r.checkAnalysed(row.Title, "Testudo", row.Testudo)
+	r.check(row.Title, "Testudo", row.Testudo)
 	w := row.Wazuh
 	t := row.Testudo
 	if w != nil {
-		r.checkAnalysed(row.Title, "Wazuh", w)
+		r.check(row.Title, "Wazuh", w)
 		if w.Alerts != t.Alerts {
 			r.Problems = append(r.Problems, fmt.Sprintf("%s: Wazuh raised %d alerts, and Testudo %d.",
 				row.Title, w.Alerts, t.Alerts))
@@ -78,51 +89,83 @@ func (r *CompareReport) add(row CompareRow) {
 	r.Rows = append(r.Rows, row)
 }
 
-func (r *CompareReport) checkAnalysed(title, manager string, result *CompareResult) {
+func (r *CompareReport) check(title, manager string, result *CompareResult) {
 	if result.Analysed != result.Sent {
 		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s analysed only %d of %d events.",
 			title, manager, result.Analysed, result.Sent))
 	}
+	for _, fault := range result.Faults {
+		r.Problems = append(r.Problems, fmt.Sprintf("%s: %s %s.", title, manager, fault))
+	}
 }
 
-// OK reports whether the managers have analysed every event and raised the same number of alerts.
+// OK reports whether the managers have served every agent, analysed every event and raised the same
+// number of alerts.
 func (r *CompareReport) OK() bool { return len(r.Problems) == 0 }
 
-// Table formats the report as text: the costs, the runs behind them, and the checks.
+// Table formats the report as text: the CPU times, the writes and the memory, the runs behind
+// them, and the checks.
 func (r *CompareReport) Table(width int) string {
-	columns := tableColumns(1, "CPU us an event", "day: Wazuh", "Testudo", "ratio", "with night: Wazuh", "Testudo", "ratio")
+	cpuColumns := tableColumns(1, "CPU us an event", "day: Wazuh", "Testudo", "ratio", "with night: Wazuh", "Testudo", "ratio")
+	diskColumns := tableColumns(1, "bytes written an event", "with night: Wazuh", "Testudo", "ratio", "MiB: Wazuh", "Testudo")
 	if r.Wazuh == "" {
-		columns = tableColumns(1, "CPU us an event", "by day", "with the night")
+		cpuColumns = tableColumns(1, "CPU us an event", "by day", "with the night")
+		diskColumns = tableColumns(1, "bytes written an event", "with the night", "MiB of memory")
 	}
-	costs := make([][]string, 0, len(r.Rows))
-	var runs [][]string
+	var cpu, disk, runs [][]string
 	for _, row := range r.Rows {
-		costs = append(costs, row.costCells())
+		cpu = append(cpu, row.cpuCells(row.Title, 1))
+		disk = append(disk, slices.Concat(row.writeCells(row.Title, 1), row.memoryCells()))
+		if row.PerSecond > 0 {
+			cpu = append(cpu, row.cpuCells("  ms each second", row.PerSecond/1000))
+			disk = append(disk, row.writeCells("  kB each second", row.PerSecond/1000))
+		}
 		if row.Wazuh != nil {
 			runs = append(runs, row.runCells("Wazuh", row.Wazuh))
 		}
 		runs = append(runs, row.runCells("Testudo", row.Testudo))
 	}
 	runColumns := tableColumns(2, "row", "manager", "runs x events", "a run", "us by day", "analysed", "alerts", "files")
-	return terminal.Table(columns, costs, width) + "\n" +
+	return terminal.Table(cpuColumns, cpu, width) + "\n" +
+		terminal.Table(diskColumns, disk, width) + "\n" +
 		terminal.Table(runColumns, runs, width) + "\n" +
 		strings.Join(r.notes(), "\n") + "\n"
 }
 
-func (r CompareRow) costCells() []string {
-	day := []float64{r.Testudo.Day}
-	night := []float64{r.Testudo.total()}
-	if r.Wazuh != nil {
-		day = []float64{r.Wazuh.Day, r.Testudo.Day, r.ByDay}
-		night = []float64{r.Wazuh.total(), r.Testudo.total(), r.WithNight}
+// cpuCells returns a line of the table, with the times for an event multiplied by factor.
+func (r CompareRow) cpuCells(title string, factor float64) []string {
+	day := r.figureCells(func(m *CompareResult) float64 { return m.Day * factor })
+	var night []string
+	if r.HasNight {
+		night = r.figureCells(func(m *CompareResult) float64 { return m.total() * factor })
 	}
-	if r.Events == 0 {
-		night = nil
+	return slices.Concat([]string{title}, day, night)
+}
+
+// writeCells is like cpuCells for the written bytes.
+func (r CompareRow) writeCells(title string, factor float64) []string {
+	return append([]string{title}, r.figureCells(func(m *CompareResult) float64 { return m.totalWritten() * factor })...)
+}
+
+// figureCells returns a figure of Wazuh and of Testudo and their ratio, or only that of Testudo.
+func (r CompareRow) figureCells(figureOf func(*CompareResult) float64) []string {
+	ours := figureOf(r.Testudo)
+	if r.Wazuh == nil {
+		return []string{rounded(ours)}
 	}
-	cells := make([]string, 0, 1+len(day)+len(night))
-	cells = append(cells, r.Title)
-	for _, value := range slices.Concat(day, night) {
-		cells = append(cells, rounded(value))
+	theirs := figureOf(r.Wazuh)
+	ratio := "-"
+	if ours > 0 {
+		ratio = rounded(theirs / ours)
+	}
+	return []string{rounded(theirs), rounded(ours), ratio}
+}
+
+func (r CompareRow) memoryCells() (cells []string) {
+	for _, m := range []*CompareResult{r.Wazuh, r.Testudo} {
+		if m != nil {
+			cells = append(cells, fmt.Sprint(m.Memory>>20))
+		}
 	}
 	return cells
 }
@@ -137,7 +180,10 @@ func (r CompareRow) runCells(manager string, m *CompareResult) []string {
 		strings.Join(slices.Compact(extremes), "-"),
 	}
 	if r.Events > 0 {
-		cells = append(cells, fmt.Sprint(m.Analysed), fmt.Sprint(m.Alerts), terminal.Size(m.Bytes))
+		cells = append(cells, fmt.Sprint(m.Analysed))
+	}
+	if r.HasNight {
+		cells = append(cells, fmt.Sprint(m.Alerts), terminal.Size(m.Bytes))
 	}
 	return cells
 }
@@ -165,6 +211,10 @@ func (r *CompareReport) notes() []string {
 		verdict = "Both analysed every event, and raised the same number of alerts."
 	}
 	for _, row := range r.Rows {
+		if row.Name == FleetRow {
+			notes = append(notes, fmt.Sprintf("The quiet fleet has %d agents, which send %s events a second besides their keep-alives.",
+				row.Agents, rounded(row.PerSecond)))
+		}
 		if row.Testudo.FellBehind || row.Wazuh != nil && row.Wazuh.FellBehind {
 			notes = append(notes, fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.",
 				row.Title))

@@ -7,18 +7,46 @@ import (
 
 	"testudo/internal/lab/eventmix"
 	"testudo/internal/lab/fakeagent"
+	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
 )
 
 // manager is the part of the comparison in which Testudo and Wazuh differ.
 type manager interface {
+	// String says where a profiler finds the manager.
+	fmt.Stringer
 	// processes returns the ids of the processes that work by day.
 	processes() []int
 	// isIndexed reports whether the index of the alerts, if there is one, has caught up.
 	isIndexed() bool
+	// replaceDatabases calls replace, which may write the files of agents' databases that aren't in
+	// use. The manager may restart for that.
+	replaceDatabases(ctx context.Context, replace func() error) error
+	// shortenDay makes the day end soon, and returns its new end. The manager may restart for that.
+	shortenDay(ctx context.Context) (midnight time.Time, err error)
 	// finishDay is called at midnight, and returns when the nightly work is done. The result is the
-	// CPU time of any process that it has started for that work.
-	finishDay(ctx context.Context) (time.Duration, error)
+	// expense of any process that it has started for that work.
+	finishDay(ctx context.Context) (expense, error)
+}
+
+// expense is what a manager takes from the machine.
+type expense struct {
+	cpu     time.Duration
+	written int64 // bytes
+}
+
+func expenseOf(u localcluster.Usage) expense { return expense{u.CPU, u.Written} }
+
+func (e expense) plus(other expense) expense {
+	return expense{e.cpu + other.cpu, e.written + other.written}
+}
+func (e expense) minus(other expense) expense {
+	return expense{e.cpu - other.cpu, e.written - other.written}
+}
+
+// per returns the microseconds of CPU time and the written bytes for each of so many units.
+func (e expense) per(units float64) (us, bytes float64) {
+	return micros(e.cpu) / units, float64(max(e.written, 0)) / units // deleting earlier writes isn't a gain
 }
 
 // side puts a load on one manager, and measures it.
@@ -31,16 +59,34 @@ type side struct {
 
 	agents     []*fakeagent.Agent
 	disconnect func()
-	counted    time.Duration // the manager's CPU time at the last call of spent
+	counted    expense // the manager's total at the last call of spent
 	result     CompareResult
 }
 
-// spent returns the manager's CPU time since the last call.
-func (s *side) spent() (time.Duration, error) {
+// spent returns the manager's expense since the last call.
+func (s *side) spent() (expense, error) {
 	usage, err := s.target.usage()
-	since := usage.CPU - s.counted
-	s.counted = usage.CPU
+	since := expenseOf(usage).minus(s.counted)
+	s.counted = expenseOf(usage)
 	return since, err
+}
+
+// record adds a run to the result, with the manager's memory at its end. units is the number of
+// its events or idle seconds.
+func (s *side) record(e expense, units float64, took time.Duration) error {
+	us, bytes := e.per(units)
+	s.result.addRun(us, bytes, took)
+	usage, err := s.target.usage()
+	s.result.Memory = usage.RSS
+	return err
+}
+
+// noteDelay notes if a run that should take the given time has taken much longer.
+func (s *side) noteDelay(took, planned time.Duration) {
+	tolerance := planned/10 + time.Second
+	if took > planned+tolerance {
+		s.result.FellBehind = true
+	}
 }
 
 func (s *side) warmUp(ctx context.Context, events []eventmix.Event) error {
@@ -106,16 +152,17 @@ func (s *side) run(ctx context.Context, events []eventmix.Event) error {
 	if err != nil {
 		return err
 	}
-	cpu, err := s.spent()
+	spent, err := s.spent()
+	if err != nil {
+		return err
+	}
 	if s.load.isFlood() && len(s.result.Runs) > 0 {
-		cpu += between
+		spent = spent.plus(between)
 	}
-	tolerance := s.load.time/10 + time.Second
-	if s.load.rate > 0 && took > s.load.time+tolerance {
-		s.result.FellBehind = true
+	if s.load.rate > 0 {
+		s.noteDelay(took, s.load.time)
 	}
-	s.result.addRun(micros(cpu)/units, took)
-	return err
+	return s.record(spent, units, took)
 }
 
 // analyse sends events, and waits for all the work that they cause by day. It returns the time
@@ -142,7 +189,7 @@ func (s *side) analyse(ctx context.Context, events []eventmix.Event) (time.Durat
 	s.result.Sent += len(events)
 	s.result.Analysed += len(events) - missing
 	if !s.load.isFlood() { // no flood writes to the databases
-		if err := s.target.commit(ctx); err != nil {
+		if err := s.target.commit(ctx, s.target.keys); err != nil {
 			return 0, err
 		}
 	}
@@ -217,9 +264,9 @@ func (s *side) awaitRest(ctx context.Context) error {
 	return nil
 }
 
-// night measures the nightly work, and divides it among all events of the day. After floods, it
+// night measures the nightly work, and divides it among so many events. After floods, it
 // includes the time since the last one; otherwise that time went to the agents' departure.
-func (s *side) night(ctx context.Context) error {
+func (s *side) night(ctx context.Context, events float64) error {
 	if !s.load.isFlood() {
 		if _, err := s.spent(); err != nil {
 			return err
@@ -233,6 +280,12 @@ func (s *side) night(ctx context.Context) error {
 		return err
 	}
 	own, err := s.spent()
-	s.result.Night = micros(own+others) / float64(s.result.Sent)
+	s.result.Night, s.result.NightWritten = own.plus(others).per(events)
+	return err
+}
+
+// countAlerts reads the files that the night has left of the zone's day.
+func (s *side) countAlerts(z zone) (err error) {
+	s.result.Alerts, s.result.Bytes, err = dayFiles{s.target.home, z}.count()
 	return err
 }

@@ -86,7 +86,12 @@ func receiveTree(conn net.Conn, t Tree, to string) error {
 			return err
 		}
 	}
-	dir, err := os.Open(to)
+	return syncAllAt(to)
+}
+
+// syncAllAt flushes the file system that holds path.
+func syncAllAt(path string) error {
+	dir, err := os.Open(path)
 	if err != nil {
 		return err
 	}

@@ -68,6 +68,7 @@ func (t *eventTarget) send(ctx context.Context, message []byte) error {
 type eventCounts struct {
 	processed    int // events that the rules have seen
 	synchronised int // synchronisation messages, which the rules don't see
+	inventory    int // changes of inventories that have been decoded
 	alerts       int
 }
 
@@ -84,7 +85,10 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 				Events struct {
 					Processed int
 					Received  struct {
-						Decoded struct{ DBSync int } `json:"decoded_breakdown"`
+						Decoded struct {
+							DBSync  int
+							Modules struct{ Syscollector int } `json:"modules_breakdown"`
+						} `json:"decoded_breakdown"`
 					} `json:"received_breakdown"`
 					Written struct{ Alerts int } `json:"written_breakdown"`
 				}
@@ -95,5 +99,6 @@ func (t *eventTarget) counts(ctx context.Context) (c eventCounts, err error) {
 		return c, fmt.Errorf("answer to getstats: %w", err)
 	}
 	e := &reply.Data.Metrics.Events
-	return eventCounts{e.Processed, e.Received.Decoded.DBSync, e.Written.Alerts}, nil
+	decoded := &e.Received.Decoded
+	return eventCounts{e.Processed, decoded.DBSync, decoded.Modules.Syscollector, e.Written.Alerts}, nil
 }

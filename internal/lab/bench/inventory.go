@@ -152,7 +152,7 @@ func (b *inventoryBench) measure(ctx context.Context) (id int, err error) {
 	if id, err = b.synchronise(ctx, 0); err != nil {
 		return 0, err
 	}
-	if err := b.commit(ctx); err != nil {
+	if err := b.commit(ctx, b.keys); err != nil {
 		return 0, err
 	}
 	r.Seconds = time.Since(began).Seconds()

@@ -118,7 +118,7 @@ func measureModule(ctx context.Context, o ModuleOptions, home string, keys []age
 				return nil, err
 			}
 		}
-		if err := b.commit(ctx); err != nil {
+		if err := b.commit(ctx, b.keys); err != nil {
 			return nil, err
 		}
 		r, err := b.run(ctx, "initial", b.workload.Initial())
@@ -155,7 +155,7 @@ func (b *moduleBench) run(ctx context.Context, phase string, messages iter.Seq2[
 		return r, err
 	}
 	if b.workload.HasTables() {
-		if err := b.commit(ctx); err != nil {
+		if err := b.commit(ctx, b.keys); err != nil {
 			return r, err
 		}
 	}

@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -101,12 +100,7 @@ func (b *scanBench) prepare(ctx context.Context) error {
 	if err := seedHosts(ctx, b.cluster.Nodes(), b.o.Agents); err != nil {
 		return err
 	}
-	dir, err := os.Open(b.cluster.Dir())
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	if err := syncFileSystem(dir); err != nil { // or the nodes' first commits would wait for the copies
+	if err := syncAllAt(b.cluster.Dir()); err != nil { // or the nodes' first commits would wait for the copies
 		return err
 	}
 	return b.cluster.Start(ctx, nil)

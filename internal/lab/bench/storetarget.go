@@ -97,14 +97,17 @@ func (t *storeTarget) awaitAgents(ctx context.Context) error {
 	return nil
 }
 
-// usage returns the sum of the processes' CPU time and peak memory.
+// usage returns the sum of the processes' usage.
 func (t *storeTarget) usage() (sum localcluster.Usage, err error) {
 	for _, pid := range t.pids {
 		u, err := localcluster.UsageOf(pid)
 		if err != nil {
 			return sum, err
 		}
-		sum.CPU, sum.PeakRSS = sum.CPU+u.CPU, sum.PeakRSS+u.PeakRSS
+		sum.CPU += u.CPU
+		sum.RSS += u.RSS
+		sum.PeakRSS += u.PeakRSS
+		sum.Written += u.Written
 	}
 	return sum, nil
 }
@@ -112,10 +115,15 @@ func (t *storeTarget) usage() (sum localcluster.Usage, err error) {
 // await waits until the analysis has finished the given total number of events. If it
 // makes no progress for the duration eventSettle, await returns how many are missing.
 func (t *storeTarget) await(ctx context.Context, total int) (missing int, err error) {
+	return t.awaitCounts(ctx, func(c eventCounts) int { return total - c.finished() })
+}
+
+// awaitCounts is like await, with a function that says how many events are missing.
+func (t *storeTarget) awaitCounts(ctx context.Context, lacks func(eventCounts) int) (missing int, err error) {
 	since := time.Now()
 	err = poll.Until(ctx, countEvery, func() (bool, error) {
 		counts, err := t.counts(ctx)
-		if now := max(total-counts.finished(), 0); now != missing {
+		if now := max(lacks(counts), 0); now != missing {
 			missing, since = now, time.Now()
 		}
 		return missing == 0 || time.Since(since) > eventSettle, err
@@ -123,9 +131,9 @@ func (t *storeTarget) await(ctx context.Context, total int) (missing int, err er
 	return missing, err
 }
 
-// commit makes the database write the data of all agents to its files.
-func (t *storeTarget) commit(ctx context.Context) error {
-	for _, key := range t.keys {
+// commit makes the database write the data of the given agents to its files.
+func (t *storeTarget) commit(ctx context.Context, keys []agent.Key) error {
+	for _, key := range keys {
 		if err := t.db.Do(ctx, "agent "+key.Text+" commit"); err != nil {
 			return err
 		}

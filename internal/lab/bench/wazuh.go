@@ -50,6 +50,10 @@ type wazuhCopy struct {
 func (w *wazuhCopy) path(name string) string { return filepath.Join(w.home, name) }
 func (w *wazuhCopy) processes() []int        { return w.pids }
 func (w *wazuhCopy) isIndexed() bool         { return true }
+func (w *wazuhCopy) String() string          { return fmt.Sprint("processes ", w.pids) }
+
+// replaceDatabases needs no restart, because wazuh-db knows nothing about a file until it opens it.
+func (w *wazuhCopy) replaceDatabases(_ context.Context, replace func() error) error { return replace() }
 
 // start copies the installation in from, and starts the daemons that the load needs. The caller
 // must call close, also after an error.
@@ -202,21 +206,24 @@ func (w *wazuhCopy) version(ctx context.Context) string {
 // monitordDelay covers the ten seconds that wazuh-monitord sleeps before it first reads the date.
 const monitordDelay = 13 * time.Second
 
+// shortenDay has nothing to do, because finishDay chooses its own midnight.
+func (w *wazuhCopy) shortenDay(context.Context) (time.Time, error) { return time.Now(), nil }
+
 // finishDay starts wazuh-monitord in a zone where the day has a few seconds left. Testudo does its
 // own nightly work in the meantime.
-func (w *wazuhCopy) finishDay(ctx context.Context) (time.Duration, error) {
+func (w *wazuhCopy) finishDay(ctx context.Context) (expense, error) {
 	z := w.zone.until(time.Now().Add(monitordDelay))
 	pid, err := w.launch(ctx, monitord, z, "-w", "0")
 	if err != nil {
-		return 0, err
+		return expense{}, err
 	}
 	if time.Now().After(z.midnight) {
-		return 0, errMidnight
+		return expense{}, errMidnight
 	}
 	before, beforeErr := localcluster.UsageOf(pid)
 	if err := (dayFiles{w.home, z}).awaitFinished(ctx, pid); err != nil {
-		return 0, err
+		return expense{}, err
 	}
 	after, afterErr := localcluster.UsageOf(pid)
-	return after.CPU - before.CPU, errors.Join(beforeErr, afterErr)
+	return expenseOf(after).minus(expenseOf(before)), errors.Join(beforeErr, afterErr)
 }

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -56,7 +57,24 @@ func (w *wazuhCopy) makeHome(from string, port int, keys []agent.Key) error {
 	if err := os.WriteFile(w.path(config.ConfPath), fmt.Appendf(nil, wazuhConf, port, lists), 0o640); err != nil {
 		return err
 	}
+	if err := w.keepFileLimit(); err != nil {
+		return err
+	}
 	return w.ownLike(filepath.Join(from, layout.DatabaseDir))
+}
+
+// shippedFileLimit is the number of open files that Wazuh's daemons ask for.
+const shippedFileLimit = 458_752
+
+// keepFileLimit has the daemons ask for no more open files than the hard limit. Where they may not
+// raise that, as in a container, they would be left with the soft limit.
+func (w *wazuhCopy) keepFileLimit() error {
+	var limit syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
+		return fmt.Errorf("read the limit of open files: %w", err)
+	}
+	const options = "analysisd.rlimit_nofile=%[1]d\nremoted.rlimit_nofile=%[1]d\nwazuh_db.rlimit_nofile=%[1]d\n"
+	return os.WriteFile(w.path(layout.LocalInternalOptions), fmt.Appendf(nil, options, min(limit.Max, shippedFileLimit)), 0o640)
 }
 
 func (w *wazuhCopy) copyFrom(from string) error {

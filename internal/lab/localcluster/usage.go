@@ -5,11 +5,15 @@ import (
 	"time"
 )
 
-// Usage is the CPU time and memory that a process has used so far.
+// Usage is the CPU time, memory and disk writes that a process has used so far.
 type Usage struct {
 	CPU     time.Duration // user plus system CPU time of all threads
 	RSS     int64         // current resident memory in bytes; 0 once the process has exited
 	PeakRSS int64         // highest resident memory in bytes since the start or since ResetPeak
+
+	// Written is the number of bytes that a running process has sent to disks, or left for the
+	// kernel to send. It is 0 if the kernel doesn't tell.
+	Written int64
 }
 
 // Usage returns the resource usage of the node's current process, or of the last one if

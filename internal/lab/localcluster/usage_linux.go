@@ -25,7 +25,7 @@ func usageOf(pid int) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
-	u := Usage{CPU: cpu}
+	u := Usage{CPU: cpu, Written: writtenBy(pid)}
 	file, err := os.Open(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return Usage{}, err
@@ -54,6 +54,23 @@ func cpuOf(pid int) (time.Duration, error) {
 		return 0, fmt.Errorf("CPU clock of process %d: %w", pid, err)
 	}
 	return time.Duration(spent.Nano()), nil
+}
+
+// writtenBy returns the bytes that a process has changed in the page cache or written directly,
+// without those that it has deleted before they reached the disk.
+func writtenBy(pid int) (written int64) {
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)) // some kernels lack the file, and another user's is closed
+	for line := range strings.Lines(string(text)) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
+		bytes, _ := strconv.ParseInt(value, 10, 64) // the kernel writes only numbers
+		switch name {
+		case "write_bytes":
+			written += bytes
+		case "cancelled_write_bytes":
+			written -= bytes
+		}
+	}
+	return written
 }
 
 // kilobytes converts a value such as " 1234 kB" to bytes.
