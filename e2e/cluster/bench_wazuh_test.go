@@ -29,13 +29,14 @@ func alertingRuleset(t *testing.T) string {
 
 func TestBenchWazuh_TakesANodeThroughDayAndNight(t *testing.T) {
 	t.Parallel()
-	for _, row := range []string{"powershell", "200", "idle"} {
+	for _, row := range []string{"powershell", "200", "fleet", "checksum", "idle"} {
 		t.Run(row, func(t *testing.T) {
 			t.Parallel()
 			o := bench.CompareOptions{
 				Rows:    []string{row},
 				Ruleset: alertingRuleset(t),
 				Agents:  2,
+				Fleet:   20,
 				Runs:    1,
 				Scale:   0.01,
 				Dir:     shortdir.New(t),
@@ -46,8 +47,12 @@ func TestBenchWazuh_TakesANodeThroughDayAndNight(t *testing.T) {
 				t.Fatal(table)
 			}
 			got := r.Rows[0].Testudo
-			if row != "idle" && (got.Day <= 0 || got.Night <= 0 || got.Alerts == 0) {
-				t.Errorf("a figure is missing: %+v", got)
+			if got.Memory == 0 || row != "idle" && got.Day <= 0 {
+				t.Errorf("a figure of the day is missing: %+v", got)
+			}
+			hasAlerts := row != "idle" && row != "checksum"
+			if hasAlerts && (got.Night <= 0 || got.Alerts == 0) {
+				t.Errorf("a figure of the night is missing: %+v", got)
 			}
 			if row == "powershell" && (got.Alerts != got.Sent || got.Bytes < 32_000*int64(got.Sent)) {
 				t.Errorf("want each script in both compressed files: %+v", got)

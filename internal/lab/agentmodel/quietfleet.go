@@ -36,8 +36,8 @@ const (
 func QuietFleet(agents int, window time.Duration, now time.Time) (*Script, error) {
 	p := &planner{random: newRandom(), agents: agents, window: window}
 	host := newQuietHost(p.random, quietFiles, int(now.Unix()))
-	rows := slices.Concat(states(host.files), states(host.inventory...), host.policyResults())
-	s := &Script{Fill: [][]eventmix.Event{rows, host.scanSecurity()}}
+	s := &Script{Tables: host.copyTables()}
+	s.Fill = [][]eventmix.Event{append(states(s.Tables...), host.policyResults()...), host.scanSecurity()}
 	earlier := slices.Concat(host.checksums(host.files), host.checksums(host.inventory...))
 
 	gap := min(scanGap, window/500) // a short window isn't mostly the end of its scans

@@ -3,6 +3,7 @@ package agentmodel
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 
 	"testudo/internal/lab/eventmix"
@@ -36,6 +37,15 @@ func newQuietHost(random *rand.Rand, fileCount, now int) *quietHost {
 		policy: newPolicy(random),
 		clock:  now,
 	}
+}
+
+// copyTables returns all tables as they are now.
+func (h *quietHost) copyTables() []*Table {
+	tables := append([]*Table{h.files}, h.inventory...)
+	for i, t := range tables {
+		tables[i] = &Table{kind: t.kind, rows: slices.Clone(t.rows), seed: t.seed, next: t.next}
+	}
+	return tables
 }
 
 // states returns the messages that store all rows of tables.

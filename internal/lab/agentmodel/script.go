@@ -22,6 +22,8 @@ type Script struct {
 	// Fill holds the messages that fill one agent's database. Each step must be stored before the
 	// next one is sent.
 	Fill [][]eventmix.Event
+	// Tables holds the rows that Fill stores.
+	Tables []*Table
 	// WarmUp leaves a manager as if it had served these agents for a long time.
 	WarmUp []Message
 	// Runs holds the messages to measure. Those of a run are sorted by time.
@@ -70,7 +72,7 @@ func UnchangedChecksums(agents, fileCount, runs int, within time.Duration, now t
 		}
 		return messages
 	}
-	s := &Script{Fill: [][]eventmix.Event{states(host.files)}, WarmUp: round()}
+	s := &Script{Fill: [][]eventmix.Event{states(host.files)}, Tables: []*Table{host.files}, WarmUp: round()}
 	for range runs {
 		s.Runs = append(s.Runs, round())
 	}

@@ -58,7 +58,7 @@ var comparedLoads = []load{
 	{name: "powershell", title: "PowerShell, 8 KB", mix: "powershell:1", runs: 3, events: 2000, window: 300},
 	{name: "200", title: "a node at 200/s", mix: agentsMix, runs: 1, rate: 200, burst: 1, time: time.Minute},
 	{name: "2000", title: "a node at 2,000/s", mix: agentsMix, runs: 1, rate: 2000, burst: 4, time: 25 * time.Second},
-	{name: FleetRow, title: "a quiet fleet", runs: 1, time: 2 * time.Minute},
+	{name: FleetRow, title: "a quiet fleet", runs: 1, time: time.Minute},
 	{name: "checksum", title: "checksum, 3,000 files", runs: 5, files: 3000, time: 2 * time.Second},
 	{name: "checksum-large", title: "checksum, 30,000 files", runs: 5, files: 30_000, time: 2 * time.Second},
 	{name: "idle", title: "idle, each second", runs: 1, time: 2 * time.Minute}, // the period of an idle node's garbage collection

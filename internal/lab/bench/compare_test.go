@@ -50,6 +50,53 @@ func TestCompareReport_NamesTheWeakestRowAndUnequalWork(t *testing.T) {
 	}
 }
 
+func TestCompareReport_ShowsAFleetsSecondAndItsFaults(t *testing.T) {
+	wazuh := &CompareResult{Night: 100, NightWritten: 1000, Memory: 300 << 20}
+	wazuh.addRun(700, 7000, time.Minute)
+	testudo := &CompareResult{Memory: 200 << 20, Faults: []string{"lost 2 connections"}}
+	testudo.addRun(200, 500, time.Minute)
+	testudo.addRun(200, 1500, time.Minute)
+
+	r := CompareReport{Wazuh: "4.14.7"}
+	r.add(CompareRow{Name: FleetRow, Title: "F", Events: 9, PerSecond: 2000, HasNight: true, Wazuh: wazuh, Testudo: testudo})
+	table := strings.Join(strings.Fields(r.Table(0)), " ")
+	for _, want := range []string{
+		"ms a second 1400 400 3.5 1600 400 4.0",
+		"F 8000 1000 8.0 300 200",
+		"kB a second 16000 2000 8.0",
+		"F: Testudo lost 2 connections.",
+	} {
+		if !strings.Contains(table, want) {
+			t.Errorf("%q is missing in %s", want, table)
+		}
+	}
+	if r.OK() {
+		t.Error("a fault doesn't fail the report")
+	}
+}
+
+func TestFleetWatcher_ReportsMismatchesAndLostAgents(t *testing.T) {
+	var w fleetWatcher
+	w.Acknowledged(0)
+	w.command("execd restart")
+	if faults := w.faults(1); len(faults) > 0 {
+		t.Errorf("a healthy fleet has the faults %q", faults)
+	}
+
+	w.command("fim_file dbsync checksum_fail {}")
+	w.command("syscollector_packages dbsync no_data {}")
+	w.command("sca-dump:simulated_linux:0")
+	w.Disconnected(nil)
+	want := []string{
+		"lost 1 connections",
+		"answered only 1 of 2 keep-alives",
+		`didn't accept 3 checksums; its first reply was "fim_file dbsync checksum_fail {}"`,
+	}
+	if faults := w.faults(2); !slices.Equal(faults, want) {
+		t.Errorf("got %q", faults)
+	}
+}
+
 func TestCompare_RefusesADirectoryThatWouldMisleadWazuh(t *testing.T) {
 	home, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
 	check.Must(t, os.Mkdir(filepath.Join(home, "bin"), 0o755))

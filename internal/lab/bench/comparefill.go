@@ -18,11 +18,11 @@ import (
 	"testudo/internal/platform/fileowner"
 )
 
-// fillDatabases has the manager store the steps' events for the first of the agents, and gives each
+// fillDatabases has the manager store the script's tables for the first of the agents, and gives each
 // agent a copy of that database.
-func (s *side) fillDatabases(ctx context.Context, steps [][]eventmix.Event, agents []agent.Key) error {
+func (s *side) fillDatabases(ctx context.Context, script *agentmodel.Script, agents []agent.Key) error {
 	model := agents[0]
-	for _, step := range steps {
+	for _, step := range script.Fill {
 		for events := range slices.Chunk(step, eventWindow) {
 			if err := s.store(ctx, model, events); err != nil {
 				return err
@@ -31,6 +31,14 @@ func (s *side) fillDatabases(ctx context.Context, steps [][]eventmix.Event, agen
 		if err := s.awaitRest(ctx); err != nil { // Wazuh counts a message before it stores it
 			return err
 		}
+	}
+	// A manager that lacks a table doesn't answer its checksum, which would look like a match.
+	stored, err := agentmodel.Compare(ctx, s.target.db, model.ID, script.Tables)
+	if err != nil {
+		return err
+	}
+	if stored.Wrong > 0 {
+		return fmt.Errorf("%d rows are missing or wrong", stored.Wrong)
 	}
 	if err := s.target.db.Do(ctx, "agent "+model.Text+" close"); err != nil {
 		return err

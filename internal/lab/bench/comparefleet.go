@@ -27,6 +27,9 @@ const (
 	// fleetBatch is the number of messages between two looks at a manager's counters. At most two
 	// batches wait for the analysis, so a slow manager falls behind instead of dropping events.
 	fleetBatch = 2000
+	// maxLateness bounds how much of a delay the agents make up for. Beyond it, the rest of the script
+	// is postponed, so that its pauses remain.
+	maxLateness = 500 * time.Millisecond
 )
 
 // scriptedFleet is the connected agents of one manager. They send only what a script says, even
@@ -154,7 +157,9 @@ func (f *scriptedFleet) play(ctx context.Context, messages []agentmodel.Message)
 			}
 			previousBatch = sent
 		}
-		if err := poll.Sleep(ctx, time.Until(began.Add(m.Due))); err != nil {
+		lateness := time.Since(began) - m.Due
+		began = began.Add(max(lateness-maxLateness, 0))
+		if err := poll.Sleep(ctx, -lateness); err != nil {
 			return 0, err
 		}
 		if m.IsKeepalive() {

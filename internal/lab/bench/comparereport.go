@@ -117,8 +117,8 @@ func (r *CompareReport) Table(width int) string {
 		cpu = append(cpu, row.cpuCells(row.Title, 1))
 		disk = append(disk, slices.Concat(row.writeCells(row.Title, 1), row.memoryCells()))
 		if row.PerSecond > 0 {
-			cpu = append(cpu, row.cpuCells("  ms each second", row.PerSecond/1000))
-			disk = append(disk, row.writeCells("  kB each second", row.PerSecond/1000))
+			cpu = append(cpu, row.cpuCells("the fleet, ms a second", row.PerSecond/1000))
+			disk = append(disk, row.writeCells("the fleet, kB a second", row.PerSecond/1000))
 		}
 		if row.Wazuh != nil {
 			runs = append(runs, row.runCells("Wazuh", row.Wazuh))
@@ -200,7 +200,10 @@ func rounded(value float64) string {
 }
 
 func (r *CompareReport) notes() []string {
-	setting := fmt.Sprintf("%d cores, %d agents", r.Machine.CPUs, r.Agents)
+	setting := fmt.Sprintf("%d cores", r.Machine.CPUs)
+	if slices.ContainsFunc(r.Rows, func(row CompareRow) bool { return row.Name != FleetRow }) {
+		setting += fmt.Sprintf(", %d agents", r.Agents)
+	}
 	if r.SocketQueue != "" {
 		setting += ", net.unix.max_dgram_qlen = " + r.SocketQueue
 	}

@@ -65,7 +65,7 @@ func (t *scriptedTurn) progress(format string, values ...any) {
 
 func (t *scriptedTurn) play(ctx context.Context) error {
 	t.progress("filling %d databases", len(t.stored))
-	if err := t.fillDatabases(ctx, t.script.Fill, t.stored); err != nil {
+	if err := t.fillDatabases(ctx, t.script, t.stored); err != nil {
 		return fmt.Errorf("fill the databases: %w", err)
 	}
 	if err := t.serveAgents(ctx); err != nil {

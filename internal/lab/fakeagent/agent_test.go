@@ -57,6 +57,17 @@ func TestAgent_StartsAndTakesTheSharedConfiguration(t *testing.T) {
 	}
 }
 
+func TestAgent_ReportsItsMergedFileInAKeepaliveOnRequest(t *testing.T) {
+	n := newNode(t, false)
+	a, _ := run(t, Config{Servers: []Server{n.server()}, NotifyTime: time.Hour, Merged: []byte(merged)})
+	n.accept()
+	n.expect(started)
+	want := system + " / " + configSum + "\n" + mergedSum + " merged.mg\n#\"_agent_ip\":127.0.0.1\n"
+	n.expect(want)
+	a.KeepAlive()
+	n.expect(want)
+}
+
 func event(i int) string { return fmt.Sprintf("1:/var/log/syslog:event %d", i) }
 
 // events reads events until it has the given number of them or the connection ends. It

@@ -25,7 +25,8 @@ func usageOf(pid int) (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
-	u := Usage{CPU: cpu, Written: writtenBy(pid)}
+	counters, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)) // some kernels lack the file, and another user's is closed
+	u := Usage{CPU: cpu, Written: writtenIn(string(counters))}
 	file, err := os.Open(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return Usage{}, err
@@ -56,11 +57,10 @@ func cpuOf(pid int) (time.Duration, error) {
 	return time.Duration(spent.Nano()), nil
 }
 
-// writtenBy returns the bytes that a process has changed in the page cache or written directly,
-// without those that it has deleted before they reached the disk.
-func writtenBy(pid int) (written int64) {
-	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid)) // some kernels lack the file, and another user's is closed
-	for line := range strings.Lines(string(text)) {
+// writtenIn returns the written bytes in the text of /proc/PID/io, without those that the process
+// has deleted before they reached the disk.
+func writtenIn(counters string) (written int64) {
+	for line := range strings.Lines(counters) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		bytes, _ := strconv.ParseInt(value, 10, 64) // the kernel writes only numbers
 		switch name {

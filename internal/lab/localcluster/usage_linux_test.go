@@ -43,6 +43,13 @@ func TestUsage_RunningAndExited(t *testing.T) {
 	}
 }
 
+func TestWrittenIn_LeavesOutCancelledWrites(t *testing.T) {
+	const counters = "rchar: 1\nwchar: 20\nread_bytes: 300\nwrite_bytes: 12288\ncancelled_write_bytes: 4096\n"
+	if got := writtenIn(counters); got != 8192 {
+		t.Errorf("got %d bytes", got)
+	}
+}
+
 // cpuOf has a finer resolution than the 10 ms ticks of /proc/PID/stat.
 func TestCPUOf_IsExact(t *testing.T) {
 	before, err := cpuOf(os.Getpid())
