@@ -42,7 +42,7 @@ type load struct {
 	burst int           // events that an agent sends at once
 	time  time.Duration // duration of a run that isn't a flood
 
-	files int // of each agent that only repeats their checksum
+	files int // number of each agent's files in a row that only repeats their checksum
 }
 
 // FleetRow is the name of the row with the quiet fleet.

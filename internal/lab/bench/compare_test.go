@@ -51,7 +51,7 @@ func TestCompareReport_NamesTheWeakestRowAndUnequalWork(t *testing.T) {
 }
 
 func TestCompareReport_ShowsAFleetsSecondAndItsFaults(t *testing.T) {
-	wazuh := &CompareResult{Night: 100, NightWritten: 1000, Memory: 300 << 20}
+	wazuh := &CompareResult{Night: 100, NightWritten: 1000, Memory: 300 << 20, FellBehind: true}
 	wazuh.addRun(700, 7000, time.Minute)
 	testudo := &CompareResult{Memory: 200 << 20, Faults: []string{"lost 2 connections"}}
 	testudo.addRun(200, 500, time.Minute)
@@ -64,6 +64,7 @@ func TestCompareReport_ShowsAFleetsSecondAndItsFaults(t *testing.T) {
 		"ms a second 1400 400 3.5 1600 400 4.0",
 		"F 8000 1000 8.0 300 200",
 		"kB a second 16000 2000 8.0",
+		"its figures are too high",
 		"F: Testudo lost 2 connections.",
 	} {
 		if !strings.Contains(table, want) {

@@ -199,6 +199,14 @@ func rounded(value float64) string {
 	}
 }
 
+// delayNote says what it means that a manager fell behind in this row.
+func (r CompareRow) delayNote() string {
+	if r.Name == FleetRow {
+		return "A manager fell behind the quiet fleet, so its figures are too high. Lower --agents, or use an idle machine."
+	}
+	return fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.", r.Title)
+}
+
 func (r *CompareReport) notes() []string {
 	setting := fmt.Sprintf("%d cores", r.Machine.CPUs)
 	if slices.ContainsFunc(r.Rows, func(row CompareRow) bool { return row.Name != FleetRow }) {
@@ -219,8 +227,7 @@ func (r *CompareReport) notes() []string {
 				row.Agents, rounded(row.PerSecond)))
 		}
 		if row.Testudo.FellBehind || row.Wazuh != nil && row.Wazuh.FellBehind {
-			notes = append(notes, fmt.Sprintf("In the row %q a manager fell behind, so its figure is that of a flood.",
-				row.Title))
+			notes = append(notes, row.delayNote())
 		}
 		if row.Name == r.Weakest {
 			notes = append(notes, fmt.Sprintf("The weakest row is %q, with a ratio of %s.", row.Title, rounded(row.lowerRatio())))

@@ -40,6 +40,7 @@ func expenseOf(u localcluster.Usage) expense { return expense{u.CPU, u.Written} 
 func (e expense) plus(other expense) expense {
 	return expense{e.cpu + other.cpu, e.written + other.written}
 }
+
 func (e expense) minus(other expense) expense {
 	return expense{e.cpu - other.cpu, e.written - other.written}
 }
