@@ -22,6 +22,9 @@ const (
 	logInterval       = 5 * time.Second
 )
 
+// quietLines is the mix of the log lines. A tenth of them raise an alert, as the manual's sizes assume.
+const quietLines = "sshd:6,sudo:2,noise:72,web:20"
+
 const (
 	// scanGap is the time between two messages of a scan: the agent's default limit is 10 a second.
 	scanGap = 100 * time.Millisecond
@@ -113,7 +116,7 @@ func (p *planner) repeat(interval time.Duration, nextRound func() []Message) {
 }
 
 func (p *planner) addLogLines(now time.Time) error {
-	source, err := eventmix.New(eventmix.Logs, 1)
+	source, err := eventmix.New(quietLines, 1)
 	if err != nil {
 		return err
 	}
