@@ -1,6 +1,9 @@
 package spool
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // This file appends records to the heads, which are the segments that get new records.
 
@@ -18,6 +21,10 @@ const (
 	// A head has one writer at a time, so that a crash leaves no hole in it. A lane gets up to
 	// headsPerLane if it has concurrent writers.
 	headsPerLane = 4
+
+	// While the segments hold less than noBacklog, a head is replaced after shortRun. The spool then
+	// reuses a few pages between two syncs, and writes only those.
+	shortRun, noBacklog = 16 << 10, minSegment
 )
 
 // store appends records to one segment, and reports whether there was room. The caller holds s.mu,
@@ -107,6 +114,9 @@ func (s *Spool) headFor(lane, size int) *segment {
 	}
 	fits := func(g *segment) bool { return g != nil && !g.isWriting && g.room() >= size }
 	if fits(heads[free]) {
+		if heads[free].end >= shortRun && s.used < noBacklog {
+			heads[free] = cmp.Or(s.spareSegment(size), heads[free])
+		}
 		return heads[free]
 	}
 	if g := s.emptySegment(size); g != nil {
@@ -121,11 +131,20 @@ func (s *Spool) headFor(lane, size int) *segment {
 
 // emptySegment returns a spare or a new segment with size bytes of room, or nil.
 func (s *Spool) emptySegment(size int) *segment {
-	fits := func(g *segment) bool { return s.isSpare(g) && g.room() >= size }
-	if at := slices.IndexFunc(s.segments, fits); at >= 0 {
-		return s.segments[at]
+	if g := s.spareSegment(size); g != nil {
+		return g
 	}
 	return s.grow(size)
+}
+
+// spareSegment returns the first spare segment with size bytes of room, or nil.
+func (s *Spool) spareSegment(size int) *segment {
+	for _, g := range s.segments {
+		if s.isSpare(g) && g.room() >= size {
+			return g
+		}
+	}
+	return nil
 }
 
 // dropExtraHeads makes the empty heads spare, except for the first of each lane.

@@ -91,3 +91,21 @@ func TestIdleSenders_AreBounded(t *testing.T) {
 		t.Errorf("%d senders are left", len(r.senders))
 	}
 }
+
+func TestAdd_ReusesFewPagesWithoutABacklog(t *testing.T) {
+	r := newRig(t, 4<<20)
+	message := "a " + strings.Repeat("x", 300)
+	r.add(message)
+	var furthest uint32
+	for i := range 2000 {
+		r.add(message) // one event always waits, so no head becomes empty
+		_, tickets := r.take(1)
+		check.Must(t, r.Commit(tickets, nil, nil))
+		if i >= 1000 {
+			furthest = max(furthest, tickets[0].offset)
+		}
+	}
+	if furthest > shortRun || len(r.segments) > 2 {
+		t.Errorf("the events reach offset %d in %d segments", furthest, len(r.segments))
+	}
+}
