@@ -8,6 +8,14 @@ import (
 	"testudo/internal/platform/fold"
 )
 
+// staticPaths has the result of indexedPath for each static field.
+var staticPaths = func() (paths [event.FieldCount][]byte) {
+	for field := range event.FieldCount {
+		paths[field] = indexedPath([]byte("data." + field.Name()))
+	}
+	return paths
+}()
+
 // appendData appends `,"data":{...}`, or nothing if the event has no fields.
 func (r *Renderer) appendData(dst []byte, e *event.Event, o *Outline) []byte {
 	start := len(dst)
@@ -23,7 +31,9 @@ func (r *Renderer) appendData(dst []byte, e *event.Event, o *Outline) []byte {
 		}
 		dst = append(dst, '"')
 		dst = append(dst, field.Name()...)
+		valueStart := len(dst) + len(`":`)
 		dst = o.appendMember(dst, `":`, value)
+		o.noteMember(staticPaths[field], dst, valueStart)
 	}
 	if len(e.Dynamic) > 0 && !e.IsFIM() { // appendSyscheck writes the fields of FIM events
 		dst = r.layouts.of(e.Dynamic, &e.Static).append(dst, e.Dynamic, o)

@@ -37,7 +37,7 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 	ms := e.Received.Nanosecond() / 1e6
 	dst = append(dst, '0'+byte(ms/100), '0'+byte(ms/10%10), '0'+byte(ms%10))
 	dst = append(append(dst, m.zone...), `",`...)
-	*o = Outline{Time: 1000*m.shown + int64(ms), Agent: e.AgentID, Parts: o.Parts[:0], next: len(dst)}
+	*o = Outline{Time: 1000*m.shown + int64(ms), Agent: e.AgentID, Parts: o.Parts[:0], Members: o.Members[:0], next: len(dst)}
 
 	hasRule := v.Rule != nil && (form != Archive || v.Rule.Level > 0 || v.IsParent)
 	if hasRule {
@@ -73,7 +73,7 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 		o.cutLog(dst)
 	}
 	if e.IsFIM() {
-		dst = r.appendSyscheck(dst, e)
+		dst = r.appendSyscheck(dst, e, o)
 	}
 	o.cut(dst)
 	sender, hasSender := e.Sender, e.Sender != ""
@@ -155,7 +155,13 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 		o.skip(dst)
 	}
 	dst = append(dst, t.isMail...)
+	groups := len(dst)
 	dst = appendGroups(dst, t.groups, e, t.rootcheck)
+	o.Tags = t.tags
+	o.HasOwnTags = string(dst[groups:]) != t.groupsText
+	if o.HasOwnTags {
+		o.Tags = tagsObject(t.mitre, string(dst[groups:]))
+	}
 	if form == Logtest && v.Rule.Level == 0 {
 		dst = append(dst, `,"level":0`...)
 	}

@@ -28,31 +28,36 @@ type fieldShape struct {
 }
 
 // hole is the place of a field's value in layout.text.
-type hole struct{ at, field int32 }
+type hole struct {
+	at, field int32
+	path      []byte // see indexedPath; it assumes that the layout is for "data"
+}
 
 // newLayout arranges fields as [tree.addAll] describes.
 func newLayout(fields []event.DynamicField, static *event.Fields) *layout {
 	var few [64]node
 	t := tree(few[:0]).addAll(fields, static)
 	l := &layout{text: make([]byte, 0, 16*len(t)), holes: make([]hole, 0, len(fields))}
-	l.addMembers(t, 0)
+	var path [128]byte
+	l.addMembers(t, 0, append(path[:0], "data"...))
 	return l
 }
 
-// addMembers adds the members of an object. The recursion depth is at most maxLevels.
-func (l *layout) addMembers(t tree, object int32) {
+// addMembers adds the members of the object at a path. The recursion depth is at most maxLevels.
+func (l *layout) addMembers(t tree, object int32, parent []byte) {
 	for i := t[object].first; i != 0; i = t[i].next {
 		if i != t[object].first {
 			l.text = append(l.text, ',')
 		}
 		l.text = jsontext.AppendValid(l.text, t[i].name)
 		l.text = append(l.text, ':')
+		path := append(append(parent, '.'), t[i].name...)
 		if t[i].field != isObject {
-			l.holes = append(l.holes, hole{int32(len(l.text)), t[i].field})
+			l.holes = append(l.holes, hole{int32(len(l.text)), t[i].field, indexedPath(path)})
 			continue
 		}
 		l.text = append(l.text, '{')
-		l.addMembers(t, i)
+		l.addMembers(t, i, path)
 		l.text = append(l.text, '}')
 	}
 }
@@ -66,7 +71,9 @@ func (l *layout) append(dst []byte, fields []event.DynamicField, o *Outline) []b
 	for _, h := range l.holes {
 		dst = append(dst, l.text[from:h.at]...)
 		o.skip(dst)
+		start := len(dst)
 		dst = appendValue(dst, fields[h.field].Value)
+		o.noteMember(h.path, dst, start)
 		o.cut(dst)
 		from = h.at
 	}

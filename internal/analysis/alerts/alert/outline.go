@@ -3,6 +3,7 @@ package alert
 import (
 	"bytes"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/jsontext"
 )
 
@@ -18,11 +19,39 @@ type Outline struct {
 	// same ones. A part that begins within a string ends with it at the latest.
 	Parts []Part
 
+	// Tags is a JSON object like "rule", with the record's alertquery.Tags; empty without a rule. The
+	// records of a rule share one string, unless HasOwnTags is set.
+	Tags       string
+	HasOwnTags bool
+	// Members cover the values of the other indexed fields.
+	Members []Member
+
 	next int // where the next part begins
 }
 
 // Part is a range of the buffer to which the record was appended.
 type Part struct{ Start, End int }
+
+// Member is the JSON of a value, with the path of its field.
+type Member struct {
+	Path []byte
+	Part
+}
+
+// noteMember makes the end of text a member, from an offset on. path is nil if it isn't indexed.
+func (o *Outline) noteMember(path, text []byte, start int) {
+	if path != nil {
+		o.Members = append(o.Members, Member{path, Part{start, len(text)}})
+	}
+}
+
+// indexedPath returns a copy of path if its value may be indexed, and otherwise nil.
+func indexedPath(path []byte) []byte {
+	if !alertquery.MayBeIndexed(path) {
+		return nil
+	}
+	return bytes.Clone(path)
+}
 
 // cut ends a part at the end of text, and begins the next.
 func (o *Outline) cut(text []byte) {

@@ -35,6 +35,10 @@ type ruleText struct {
 
 	groups []groupArray // "groups", then one array for each compliance standard
 
+	mitre      string // `,"mitre":{...}`, or empty
+	groupsText string // the groups, as rendered for an event without standards of its own
+	tags       string // see Outline.Tags
+
 	mail     string // "mail " or ""
 	logHead  []byte // `: mail  - syslog,sshd,` and a newline
 	logTitle []byte // `Rule: 5760 (level 5) -> '`
@@ -52,7 +56,8 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	t.described = jsontext.AppendValidContent(slices.Clone(t.open), rule.Description)
 
 	t.middle = append(strconv.AppendInt([]byte(`","id":"`), int64(rule.ID), 10), '"')
-	t.middle = appendMitre(t.middle, rule.Mitre, r.options.Techniques)
+	t.mitre = string(appendMitre(nil, rule.Mitre, r.options.Techniques))
+	t.middle = append(t.middle, t.mitre...)
 	if rule.CVE != nil {
 		t.middle = jsontext.AppendValid(append(t.middle, `,"cve":`...), *rule.CVE)
 	}
@@ -73,6 +78,8 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	groups := splitGroups(rule.Groups)
 	t.groups = groups.render()
 	t.rootcheck = slices.Contains(groups.values["groups"], "rootcheck")
+	t.groupsText = string(appendGroups(nil, t.groups, new(event.Event), false))
+	t.tags = tagsObject(t.mitre, t.groupsText)
 
 	t.logHead = []byte(": - ")
 	if mail {
@@ -84,6 +91,9 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	t.logTitle = append(t.logTitle, ") -> '"...)
 	return t
 }
+
+// tagsObject returns Outline.Tags for members that each begin with a comma. groups isn't empty.
+func tagsObject(mitre, groups string) string { return "{" + groups[1:] + mitre + "}" }
 
 // maxGroups is the maximum length, in bytes, of a rule's group list in an alert.
 const maxGroups = 1023

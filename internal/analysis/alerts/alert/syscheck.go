@@ -40,7 +40,7 @@ var auditObjects = [...]struct {
 }
 
 // appendSyscheck appends `,"syscheck":{...}` for a file integrity event.
-func (r *Renderer) appendSyscheck(dst []byte, e *event.Event) []byte {
+func (r *Renderer) appendSyscheck(dst []byte, e *event.Event, o *Outline) []byte {
 	var f event.FIM
 	f.Load(e)
 	dst = appendMember(dst, `,"syscheck":{"path":`, f.Get(event.FIMFile))
@@ -74,8 +74,17 @@ func (r *Renderer) appendSyscheck(dst []byte, e *event.Event) []byte {
 		dst = appendList(append(dst, `,"changed_attributes":`...), changed, ",")
 	}
 	dst = appendMember(dst, `,"event":`, f.Get(event.FIMEventType))
-	return append(appendAudit(dst, &f), '}')
+	audit := len(dst) + len(auditName)
+	dst = appendAudit(dst, &f)
+	if len(dst) > audit {
+		o.noteMember(auditPath, dst, audit)
+	}
+	return append(dst, '}')
 }
+
+const auditName = `,"audit":`
+
+var auditPath = []byte("syscheck.audit")
 
 // appendAttribute appends one file attribute as a JSON member. The member's name is the
 // attribute's name followed by suffix, as in size_before.
@@ -137,7 +146,7 @@ func appendList(dst []byte, list, separator string) []byte {
 
 // appendAudit appends `,"audit":{...}`. It leaves out empty values and empty objects.
 func appendAudit(dst []byte, f *event.FIM) []byte {
-	const open = `,"audit":{`
+	const open = auditName + "{"
 	audit := len(dst)
 	dst = append(dst, open...)
 	for i := range auditObjects {

@@ -4,13 +4,15 @@ import (
 	"encoding/binary"
 	"math/bits"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
 )
 
-// Block is the table of a block's lines. Each row refers to a kind (a rule and a level) and
+// Block is the table of a block's lines. Each row refers to a kind (a rule, a level and tags) and
 // to a source (an agent). Both are stored once for all rows that share them.
 //
-// Its stored form is the columns in the order of Block.columns, the names, and the filter.
+// Its stored form is the columns in the order of Block.columns, the values, the names, and the filter.
+// The values lie before the start of the first name, where Testudo 0.4 has and reads nothing.
 type Block struct {
 	oldest                     int64
 	time, kind, source, offset column // by row; offset has a further entry for the end
@@ -18,6 +20,8 @@ type Block struct {
 	agent, nameEnd             column // by source
 	names                      []byte
 	filter                     []byte
+	values                     [alertquery.Columns]Values
+	hasValues                  bool
 }
 
 // Damaged is the kind of a line that isn't a record.
@@ -33,7 +37,7 @@ func (b *Block) Rows() int { return b.time.count }
 // Time returns the time of a row, in milliseconds.
 func (b *Block) Time(row int) int64 { return b.oldest + int64(b.time.at(row)) }
 
-// Kind returns the number of a row's rule and level, or Damaged.
+// Kind returns the number of a row's rule, level and tags, or Damaged.
 func (b *Block) Kind(row int) int { return int(b.kind.at(row)) }
 
 // Source returns the number of a row's agent.
@@ -139,9 +143,10 @@ func (b *Block) parse(body []byte, oldest int64) bool {
 		return false
 	}
 	names := b.nameEnd.at(b.agent.count)
-	if names > uint64(len(body)-minFilter) {
+	if names > uint64(len(body)-minFilter) || b.nameEnd.at(0) > names {
 		return false
 	}
 	b.oldest, b.names, b.filter = oldest, body[:names], body[names:]
+	b.hasValues = b.parseValues(body[:b.nameEnd.at(0)])
 	return true
 }

@@ -11,26 +11,34 @@ import (
 )
 
 // Build returns the table of the block whose text r has read last, and sets the times of its
-// extent. The table is valid until r is used for another block. Its Bloom filter accepts
-// every word, because building a real one takes longer than one search.
+// extent. The table is valid until r is used for another block. It has no Values, and its Bloom
+// filter accepts every word, because building them takes longer than one search.
 func (r *Reader) Build(e *Extent) *Block {
+	r.builder.reset(false)
 	b := r.build(e, nil)
 	copy(b.filter, bytes.Repeat([]byte{0xff}, minFilter))
 	return b
 }
 
-// buildWhole is like Build, but also fills in the filter.
-func (r *Reader) buildWhole(e *Extent) *Block { return r.build(e, r.builder.addWords) }
+// buildWhole is like Build, but also fills in the values and the filter.
+func (r *Reader) buildWhole(e *Extent) *Block {
+	r.builder.reset(true)
+	return r.build(e, r.builder.addValue)
+}
 
 func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 	b := &r.builder
-	b.reset()
 	offset := 0
 	for line := range bytes.Lines(r.text) {
+		b.lists.reset()
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
-			b.addRecord(&b.record, offset)
+			b.lists.leaveOutEcho(line)
+			tags, _ := b.tags.add(b.lists.of[alertquery.Tags])
+			b.addRecord(&b.record, tags, offset)
+			b.addLists(b.lists.of[alertquery.Addresses], b.lists.of[alertquery.Accounts])
 		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && !b.endsDamaged() { // a run of damaged lines is one row
 			b.addRow(0, Damaged, 0, offset)
+			b.addLists(nil, nil)
 		}
 		offset += len(line)
 	}
@@ -59,36 +67,51 @@ type builder struct {
 	names                       []byte
 	oldest, newest              int64
 
-	kinds   map[[2]int]uint64
-	sources map[string]uint64 // by ID and name
+	kinds   map[kindKey]uint64
+	sources dictionary // of IDs with names
 	words   hashSet
 	values  hashSet // those whose words are known; most values repeat
 
+	hasValues bool
+	columns   [alertquery.Columns]valuesWriter
+	tags      dictionary     // of lists
+	notedTags map[string]int // the numbers in tags, by alert.Outline.Tags
+
 	record Record
+	lists  lists
 	walker alertquery.Walker
 	key    []byte
 	hashes []uint64
 }
 
-func (b *builder) reset() {
+type kindKey struct{ rule, level, tags int }
+
+func (b *builder) reset(hasValues bool) {
 	b.time, b.kind, b.source, b.offset = b.time[:0], b.kind[:0], b.source[:0], b.offset[:0]
 	b.rule, b.level = append(b.rule[:0], 0), append(b.level[:0], 0)                                // for Damaged
 	b.agent, b.nameEnd, b.names = append(b.agent[:0], 0), append(b.nameEnd[:0], 0, 0), b.names[:0] // likewise
 	b.oldest, b.newest = math.MaxInt64, math.MinInt64
 	if b.kinds == nil {
-		b.kinds, b.sources = map[[2]int]uint64{}, map[string]uint64{}
+		b.kinds, b.notedTags = map[kindKey]uint64{}, map[string]int{}
 	}
 	clear(b.kinds)
-	clear(b.sources)
+	clear(b.notedTags)
+	b.sources.reset()
+	b.tags.reset()
 	b.words.reset()
 	b.values.reset()
+	b.hasValues = hasValues
+	for i := range b.columns {
+		b.columns[i].reset()
+	}
+	b.columns[alertquery.Tags].add(nil) // for Damaged
 }
 
 func (b *builder) endsDamaged() bool { return len(b.kind) > 0 && b.kind[len(b.kind)-1] == Damaged }
 
-func (b *builder) addRecord(rec *Record, offset int) {
+func (b *builder) addRecord(rec *Record, tags, offset int) {
 	b.oldest, b.newest = min(b.oldest, rec.Time), max(b.newest, rec.Time)
-	b.addRow(uint64(rec.Time), b.kindOf(rec), b.sourceOf(rec), offset)
+	b.addRow(uint64(rec.Time), b.kindOf(rec, tags), b.sourceOf(rec), offset)
 }
 
 func (b *builder) addRow(time, kind, source uint64, offset int) {
@@ -96,27 +119,49 @@ func (b *builder) addRow(time, kind, source uint64, offset int) {
 	b.source, b.offset = append(b.source, source), append(b.offset, uint64(offset))
 }
 
-func (b *builder) kindOf(rec *Record) uint64 {
-	key := [2]int{rec.Rule, rec.Level}
+// addLists adds the values of the last row.
+func (b *builder) addLists(addresses, accounts list) {
+	b.columns[alertquery.Addresses].add(addresses)
+	b.columns[alertquery.Accounts].add(accounts)
+}
+
+func (b *builder) kindOf(rec *Record, tags int) uint64 {
+	key := kindKey{rec.Rule, rec.Level, tags}
 	kind, ok := b.kinds[key]
 	if !ok {
 		kind = uint64(len(b.rule))
 		b.kinds[key], b.rule, b.level = kind, append(b.rule, uint64(rec.Rule-Absent)), append(b.level, uint64(rec.Level-Absent))
+		b.columns[alertquery.Tags].add(b.tags.at(tags))
 	}
 	return kind
 }
 
-func (b *builder) sourceOf(rec *Record) uint64 {
-	b.key = append(binary.LittleEndian.AppendUint32(b.key[:0], uint32(rec.Agent)), rec.Name...)
-	source, ok := b.sources[string(b.key)]
+// tagsOf returns the number in b.tags of an alert.Outline.Tags.
+func (b *builder) tagsOf(object string) int {
+	tags, ok := b.notedTags[object]
 	if !ok {
-		source, b.names = uint64(len(b.agent)), append(b.names, rec.Name...)
-		b.sources[string(b.key)], b.agent, b.nameEnd = source, append(b.agent, uint64(rec.Agent)), append(b.nameEnd, uint64(len(b.names)))
+		b.lists.reset()
+		b.lists.addJSON(rulePath, []byte(object))
+		tags, _ = b.tags.add(b.lists.of[alertquery.Tags])
+		b.notedTags[object] = tags
 	}
-	return source
+	return tags
 }
 
-func (b *builder) addWords(path, value []byte) {
+var rulePath = []byte("rule")
+
+func (b *builder) sourceOf(rec *Record) uint64 {
+	b.key = append(binary.LittleEndian.AppendUint32(b.key[:0], uint32(rec.Agent)), rec.Name...)
+	number, isNew := b.sources.add(b.key)
+	if isNew {
+		b.names = append(b.names, rec.Name...)
+		b.agent, b.nameEnd = append(b.agent, uint64(rec.Agent)), append(b.nameEnd, uint64(len(b.names)))
+	}
+	return uint64(number) + 1 // the first source is for Damaged
+}
+
+func (b *builder) addValue(path, value []byte) {
+	b.lists.add(path, value)
 	if !alertquery.IsSearched(string(path)) || !b.values.add(maphash.Bytes(seed, value)) {
 		return
 	}
@@ -127,9 +172,17 @@ func (b *builder) addWords(path, value []byte) {
 }
 
 func (b *builder) appendBody(body []byte) []byte {
+	b.key = b.key[:0]
+	if b.hasValues {
+		b.key = appendValues(b.key, &b.columns)
+	}
+	for i := range b.nameEnd {
+		b.nameEnd[i] += uint64(len(b.key))
+	}
 	for _, values := range [...][]uint64{b.time, b.kind, b.source, b.offset, b.rule, b.level, b.agent, b.nameEnd} {
 		body = appendColumn(body, values)
 	}
+	body = append(body, b.key...)
 	body = append(body, b.names...)
 	start := len(body)
 	body = append(body, make([]byte, max(len(b.words.members)*bitsPerWord/8, minFilter))...)

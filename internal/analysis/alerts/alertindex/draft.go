@@ -13,12 +13,13 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Draft collects the rows and words of the records that a worker renders for one file, until
+// Draft collects the rows, words and values of the records that a worker renders for one file, until
 // Notes.Add takes them. Its zero value is ready.
 type Draft struct {
 	piece
 	isUnusable bool // a record must be parsed, so the Indexer reads its block
 	seen       *seenHashes
+	lists      lists // of the last record
 }
 
 // seenHashes remembers the parts, texts and words that were already added. Most of them repeat.
@@ -62,7 +63,8 @@ func (d *Draft) Reset() {
 	if cap(d.words) > maxKeptWords {
 		d.words = nil
 	}
-	d.piece = piece{rows: d.rows[:0], names: d.names[:0], words: d.words[:0]}
+	clear(d.rows)
+	d.piece = piece{rows: d.rows[:0], names: d.names[:0], words: d.words[:0], values: d.values[:0]}
 	d.isUnusable = false
 }
 
@@ -89,7 +91,9 @@ func (d *Draft) Add(text []byte, o *alert.Outline) {
 		agent:   agent.ID(id),
 		nameEnd: int32(len(d.names)),
 		wordEnd: int32(len(d.words)),
+		tags:    o.Tags,
 	}
+	d.addValues(&r, text, o)
 	if o.HasRule {
 		r.rule = int32(o.Rule)
 	}
@@ -99,6 +103,22 @@ func (d *Draft) Add(text []byte, o *alert.Outline) {
 	d.rows = append(d.rows, r)
 	if err != nil || !utf8.ValidString(o.Name) {
 		d.isUnusable = true
+	}
+}
+
+// addValues adds the values of a record, and sets their ends in its row.
+func (d *Draft) addValues(r *row, text []byte, o *alert.Outline) {
+	d.lists.reset()
+	for _, m := range o.Members {
+		d.lists.addJSON(m.Path, text[m.Start:m.End])
+	}
+	d.lists.leaveOutEcho(text[o.Parts[0].Start:])
+	d.values = append(d.values, d.lists.of[alertquery.Addresses]...)
+	r.addressEnd = int32(len(d.values))
+	d.values = append(d.values, d.lists.of[alertquery.Accounts]...)
+	r.accountEnd = int32(len(d.values))
+	if o.HasOwnTags {
+		d.ownTags += len(o.Tags)
 	}
 }
 

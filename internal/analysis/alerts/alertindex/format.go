@@ -16,7 +16,8 @@ import (
 //	head    magic, identity
 //	record  fields (see Extent.fields), their checksum, body (see Block)
 //
-// Numbers are little-endian. An index of another version is built again.
+// Numbers are little-endian. An index of another version is built again. A body has a version
+// of its own for its values; see valuesVersion.
 const (
 	magic      = "testudo-index 1\n"
 	fieldCount = 10

@@ -61,6 +61,8 @@ type fileState struct {
 	index     string     // the name of its index; empty if it has none
 	err       error      // error of the last look
 	checkedAt time.Time
+
+	rebuildAt time.Time // when rounds next check for an outdated index; only they use it
 }
 
 // lock locks x.mu. Its first call creates the maps and the channels.

@@ -13,27 +13,33 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// piece holds the rows and words of consecutive records of a file.
+// piece holds the rows, words and values of consecutive records of a file.
 type piece struct {
 	start int64
 	rows  []row
 	names []byte
 	words []uint64 // in the order in which they first appear
+
+	values  []byte // for each row, the list of its addresses and that of its accounts
+	ownTags int    // the bytes of the tags that aren't shared with a rule
 }
 
 // row describes one record. Its ends and its checksum count from the start of its piece.
 type row struct {
-	time                  int64
-	rule, level           int32
-	agent                 agent.ID
-	end, nameEnd, wordEnd int32
-	sum                   uint32
+	time                   int64
+	rule, level            int32
+	agent                  agent.ID
+	end, nameEnd, wordEnd  int32
+	addressEnd, accountEnd int32
+	sum                    uint32
+	tags                   string // see alert.Outline
 }
 
 func (p *piece) end() int64 { return p.start + int64(p.rows[len(p.rows)-1].end) }
 
 func (p *piece) bytes() int {
-	return int(unsafe.Sizeof(*p)) + len(p.rows)*int(unsafe.Sizeof(row{})) + len(p.names) + 8*len(p.words)
+	rows := len(p.rows) * int(unsafe.Sizeof(row{}))
+	return int(unsafe.Sizeof(*p)) + rows + len(p.names) + 8*len(p.words) + len(p.values) + p.ownTags
 }
 
 // before returns row i-1, or the zero value for the first row.
@@ -49,7 +55,7 @@ func (p *piece) rowAt(offset int64) int {
 	return sort.Search(len(p.rows), func(i int) bool { return p.start+int64(p.rows[i].end) > offset })
 }
 
-// maxNotes bounds the memory of a file's notes, in bytes. That is enough for about 100 MiB of alerts.
+// maxNotes bounds the memory of a file's notes, in bytes. That is enough for about 80 MiB of alerts.
 const maxNotes = 16 << 20
 
 // Notes holds the drafts of a file's records until the Indexer has made blocks of them. They only
@@ -68,7 +74,14 @@ func (n *Notes) Add(d *Draft, offset int64, text []byte) {
 	if n == nil || len(d.rows) == 0 || d.isUnusable {
 		return
 	}
-	p := &piece{start: offset, rows: slices.Clone(d.rows), names: slices.Clone(d.names), words: slices.Clone(d.words)}
+	p := &piece{
+		start:   offset,
+		rows:    slices.Clone(d.rows),
+		names:   slices.Clone(d.names),
+		words:   slices.Clone(d.words),
+		values:  slices.Clone(d.values),
+		ownTags: d.ownTags,
+	}
 	end, sum := 0, uint32(0)
 	for i := range p.rows {
 		length := bytes.IndexByte(text[end:], '\n') + 1
@@ -139,7 +152,7 @@ func (n *Notes) block(start int64) []*piece {
 // The filter also gets the words of the first piece's earlier rows.
 func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok bool) {
 	b := &r.builder
-	b.reset()
+	b.reset(true)
 	e.Start = start
 	var previous, last row
 	for _, p := range pieces {
@@ -150,7 +163,8 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 			previous, last = last, p.rows[i]
 			name := p.names[previous.nameEnd:last.nameEnd]
 			record := Record{Time: last.time, Rule: int(last.rule), Level: int(last.level), Agent: last.agent, Name: name}
-			b.addRecord(&record, e.Size)
+			b.addRecord(&record, b.tagsOf(last.tags), e.Size)
+			b.addLists(p.values[previous.accountEnd:last.addressEnd], p.values[last.addressEnd:last.accountEnd])
 			e.Size += int(last.end - previous.end)
 		}
 		for _, word := range p.words[:last.wordEnd] {

@@ -83,13 +83,14 @@ func (x *Indexer) directoryTimes() (times []int64) {
 }
 
 // Round indexes the files that need it, the newest first, and deletes the indexes of files that
-// are gone. It reports whether it got to all files.
+// are gone. If none is left, it rebuilds outdated indexes. It reports whether it got to all files.
 func (x *Indexer) Round(ctx context.Context) (isDone bool, err error) {
 	wakeup.Clear(x.changed)
 	dirs := x.dirs()
 	alertsDone, alertsErr := x.update(ctx, dirs[0])
 	archivesDone, archivesErr := x.update(ctx, dirs[1])
-	return alertsDone && archivesDone, cmp.Or(alertsErr, archivesErr)
+	isDone = alertsDone && archivesDone && x.rebuildOutdated(ctx)
+	return isDone, cmp.Or(alertsErr, archivesErr)
 }
 
 func (x *Indexer) update(ctx context.Context, d Dir) (isDone bool, failure error) {

@@ -19,11 +19,12 @@ type Table struct {
 }
 
 // Table returns the table of the block that r has read last. If the block ends within the first
-// indexed bytes of f, it takes the record of f's index instead of parsing the text.
+// indexed bytes of f, it takes the record of f's index instead of parsing the text, unless
+// that record lacks the values.
 func (r *Reader) Table(f *File, e Extent, indexed int64) Table {
 	known := f.blockAt(e.Start)
 	isKnown := known != nil && known.Start == e.Start && known.Size == e.Size && known.textSum == e.textSum
-	if isKnown && e.End() <= indexed && r.readBody(f, known) {
+	if isKnown && e.End() <= indexed && r.readBody(f, known) && r.block.hasValues {
 		e = *known
 	} else {
 		r.buildWhole(&e)

@@ -39,6 +39,11 @@ func (f *File) openIndex() (*os.File, error) {
 		return nil, err
 	}
 	f.dropIndex()
+	return f.createIndex(path)
+}
+
+// createIndex creates a file with the head of f's index.
+func (f *File) createIndex(path string) (*os.File, error) {
 	out, err := fileowner.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o640)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ func TestJoin(t *testing.T) {
 		`Failed password|root`:    `"Failed password" root`,
 		`rule:1 or rule:2|root`:   `(rule:1 or rule:2) root`,
 		`not|rule:1 level:2`:      `not (rule:1 level:2)`,
-		`user:"John Doe"|root`:    `(user:"John Doe") root`,
+		`user:"John Doe"|root`:    `user:"John Doe" root`,
 		`user not found|sshd`:     `can be a phrase or several conditions`,
 		`user:John Doe|rule:5710`: `can be a phrase or several conditions`,
 		`root|`:                   `argument 2 of the query is empty`,

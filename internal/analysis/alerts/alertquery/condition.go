@@ -3,7 +3,6 @@ package alertquery
 import (
 	"math"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -62,7 +61,15 @@ func (p *parser) condition(field name) *Expr {
 	if _, err := agent.ParseID(text); field.text == agentAlias && (err == nil || e.Op == Range) {
 		field.paths = []string{AgentID} // an agent chooses its name, so it must not pose as another's ID
 	}
-	field.paths = slices.Concat(field.paths, productFields[field.text])
+	if field.text == addressAlias {
+		field.paths = addressFields
+	}
+	e.IsOfUser = field.text == User
+	if e.IsOfUser && e.Op == Pattern {
+		if account := accountCondition(e.Parts); account != nil {
+			return account
+		}
+	}
 	alternatives := make([]*Expr, len(field.paths), len(field.paths)+1)
 	for i, path := range field.paths {
 		alternatives[i] = p.forField(e, path, v)
@@ -121,15 +128,19 @@ func (p *parser) forField(e Expr, path string, v value) *Expr {
 	if e.Op == Exact {
 		return &e
 	}
-	parts := make([]string, len(e.Parts))
-	for i, part := range e.Parts {
-		parts[i] = string(Normalise(nil, []byte(part)))
-	}
-	e.Parts = parts
+	e.Parts = normaliseAll(e.Parts)
 	if IsText(path) && !e.IsEmptyText() {
 		e.Op = Words
 	}
 	return &e
+}
+
+func normaliseAll(parts []string) []string {
+	normalised := make([]string, len(parts))
+	for i, part := range parts {
+		normalised[i] = string(Normalise(nil, []byte(part)))
+	}
+	return normalised
 }
 
 // IsEmptyText reports whether e asks for a value without any text.

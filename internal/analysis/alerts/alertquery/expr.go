@@ -21,13 +21,14 @@ const (
 	Or
 	Not
 
-	Words   // the value contains Parts as whole words, in any case
-	Pattern // the whole value equals Parts, in any case
-	Exact   // the whole value equals Parts[0], byte for byte
-	Range   // the value is a number from Min to Max
-	Network // the value is an address in Prefix; a text field only has to contain one
-	InGroup // the agent is in the group Parts[0] at present, or was at its removal
-	OnNode  // the node Parts[0] raised the alert
+	Words      // the value contains Parts as whole words, in any case
+	Pattern    // the whole value equals Parts, in any case
+	Exact      // the whole value equals Parts[0], byte for byte
+	Range      // the value is a number from Min to Max
+	Network    // the value is an address in Prefix; a text field only has to contain one
+	HasAccount // one of the alert's accounts is Name in Domain, or is written as Parts
+	InGroup    // the agent is in the group Parts[0] at present, or was at its removal
+	OnNode     // the node Parts[0] raised the alert
 )
 
 // Expr is a parsed query, or a part of one.
@@ -42,6 +43,9 @@ type Expr struct {
 	Parts    []string
 	Min, Max float64 // both included; infinite if open
 	Prefix   netip.Prefix
+
+	Name, Domain []string // of an account, in the form of Parts; Domain is nil for any or none
+	IsOfUser     bool     // the query has the short name User here, whatever the Op
 }
 
 // Conditions calls f for each condition in e, from left to right.
@@ -79,11 +83,12 @@ func Quote(text string) string {
 }
 
 // Term returns the condition that a field has exactly this value, such as rule.id:5710 or
-// data.dstuser:=root. field must be a whole path, not a short name.
+// data.dstuser:=root. For User, it finds the account in any spelling.
 func Term(field, value string) string {
 	operator := ":="
-	if value != "" && strings.Trim(value, "0123456789.") == "" && !IsText(field) {
-		operator = ":" // digits have no case
+	isNumber := value != "" && strings.Trim(value, "0123456789.") == "" && !IsText(field) // digits have no case
+	if isNumber || field == User {
+		operator = ":"
 	}
 	return Quote(field) + operator + Quote(value)
 }

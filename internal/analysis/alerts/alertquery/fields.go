@@ -30,31 +30,14 @@ const (
 	mitreAlias = "mitre"
 
 	countryAlias = "country"
+	addressAlias = "srcip"
 )
 
 // aliases lists the short names of fields. A condition holds if it holds for any of the paths.
 var aliases = map[string][]string{
 	countryAlias: {"GeoLocation.country_code"}, "asn": {"GeoLocation.asn"},
 	"level": {RuleLevel}, "rule": {RuleID}, mitreAlias: {"rule.mitre.id"}, agentAlias: {AgentName},
-	"srcip": {"data.srcip", "data.win.eventdata.ipAddress"},
-	"user":  {"data.dstuser", "data.srcuser", "data.win.eventdata.targetUserName"},
-}
-
-// productFields lists the fields in which a search also looks for a short name, because alerts of
-// Wazuh's ruleset lack the common ones. Counts leave them out: one alert can spell a client in two ways.
-var productFields = map[string][]string{
-	"srcip": {
-		"data.src_ip", "data.remip", "data.source_address", "data.win.eventdata.sourceIp",
-		"data.aws.sourceIPAddress", "data.aws.client_ip", "data.aws.httpRequest.clientIp",
-		"data.aws.service.action.networkConnectionAction.remoteIpDetails.ipAddressV4",
-		"data.office365.ClientIP", "data.ms-graph.ipAddress", "data.ipAddress", "data.properties.ipAddress",
-		"data.gcp.protoPayload.requestMetadata.callerIp", "data.gcp.jsonPayload.sourceIP", "data.github.actor_ip",
-	},
-	"user": {
-		"data.user", "data.username", "data.win.eventdata.user", "data.audit.acct", "data.aws.userIdentity.userName",
-		"data.office365.UserId", "data.ms-graph.userPrincipalName", "data.userPrincipalName", "data.properties.userPrincipalName",
-		"data.gcp.protoPayload.authenticationInfo.principalEmail", "data.github.actor",
-	},
+	addressAlias: addressFields[:countedAddresses], User: accountPaths(),
 }
 
 // members lists what an alert can hold at its top level. An object is listed with its

@@ -36,6 +36,11 @@ type Matcher struct {
 	line     string
 	row      []Truth
 	needleAt []int
+
+	// The line's values in the column Accounts, if a test needs them.
+	accounts      []Value
+	accountText   []byte
+	accountWalker Walker
 }
 
 // node is an Expr, with its truth for each row.
@@ -58,6 +63,7 @@ func (m *Matcher) compile(n *node, e *Expr) {
 	if fields := e.alternativeFields(); fields != nil { // one test spares a search of the line for each field
 		m.compile(n, e.Args[0])
 		m.Tests[n.test].fields = fields
+		m.Tests[n.test].findColumn()
 		return
 	}
 	*n = node{op: e.Op, args: make([]node, len(e.Args)), test: len(m.Tests)}
@@ -79,7 +85,8 @@ func (e *Expr) alternativeFields() (fields []string) {
 		first := e.Args[0]
 		hasSameTest := arg.Op == first.Op && arg.Prefix == first.Prefix && slices.Equal(arg.Parts, first.Parts)
 		hasSameRange := arg.Min == first.Min && arg.Max == first.Max
-		if !hasSameTest || !hasSameRange || !strings.HasPrefix(arg.Field, "data.") {
+		isDecoded := strings.HasPrefix(arg.Field, "data.") || strings.HasPrefix(arg.Field, "syscheck.")
+		if !hasSameTest || !hasSameRange || !isDecoded {
 			return nil
 		}
 		fields = append(fields, arg.Field)
@@ -144,9 +151,13 @@ func (n *node) truth(tests []Truth) Truth {
 func (m *Matcher) Line(row int, line []byte) bool {
 	m.line, m.walker.Fields = view(line), m.walker.Fields[:0]
 	for i := range m.Tests {
-		if m.row[i] = m.known[i].rows[row]; m.row[i] == Maybe && m.findNeedle(i, 0) {
+		m.row[i] = m.known[i].rows[row]
+		if m.row[i] == Maybe && m.findNeedle(i, 0) && m.Tests[i].Op != HasAccount {
 			m.walker.Fields = append(m.walker.Fields, m.Tests[i].fields...) // the empty field is the start of every path
 		}
+	}
+	if m.root.truth(m.row) == Maybe {
+		m.findAccounts(line)
 	}
 	if m.root.truth(m.row) == Maybe {
 		m.walker.Walk(line, m.visit)

@@ -14,17 +14,27 @@ type Test struct {
 	*Expr
 	Required []uint64 // see Expr.RequiredWords
 
+	IsIndexed bool // Holds can decide it from the values in Column
+	Column    Column
+
 	// needle is in every value that passes, in any case. JSON doesn't escape it, so it is also
 	// in the line. It is nil if the condition has no such text.
 	needle     *fold.Needle
 	fields     []string // Field and its aliases
+	covers     []bool   // by Field, with IsIndexed
 	isAnyValue bool
 	normalised []byte
 }
 
 func newTest(e *Expr) Test {
 	t := Test{Expr: e, fields: []string{e.Field}, Required: e.RequiredWords(), isAnyValue: e.IsAnyValue()}
-	mayBeEscaped := func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(`"\/<>&'`, r) }
+	escaped := `"\/<>&'`
+	if e.Op == HasAccount {
+		t.fields = aliases[User]
+		escaped += Escapable
+	}
+	t.findColumn()
+	mayBeEscaped := func(r rune) bool { return r < ' ' || r > '~' || strings.ContainsRune(escaped, r) }
 	longest := ""
 	for _, part := range e.texts() {
 		for run := range strings.FieldsFuncSeq(part, mayBeEscaped) {
@@ -52,7 +62,7 @@ func (t *Test) concerns(path string) bool {
 	return t.Field == "" && IsSearched(path)
 }
 
-// Passes reports whether a value of t's field satisfies t.
+// Passes reports whether a value of t's field satisfies t. HasAccount needs Holds instead.
 func (t *Test) Passes(value []byte) bool {
 	switch text := view(value); {
 	case t.Op == Exact:

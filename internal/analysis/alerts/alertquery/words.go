@@ -171,6 +171,8 @@ func (e *Expr) texts() []string {
 	switch e.Op {
 	case Words, Pattern, Exact:
 		return e.Parts
+	case HasAccount:
+		return e.Name
 	case Network:
 		if whole := e.Prefix.Bits() / 8; e.Prefix.Addr().Is4() && whole > 0 {
 			return []string{"", strings.Join(strings.SplitAfter(e.Prefix.Addr().String(), ".")[:whole], ""), ""}

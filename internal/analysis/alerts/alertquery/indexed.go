@@ -1,0 +1,171 @@
+package alertquery
+
+import (
+	"slices"
+	"strings"
+)
+
+// This file lists the fields whose values an index holds (docs/internals/search.md#values).
+
+// Column is a set of fields whose values an index stores together.
+type Column uint8
+
+// The columns, and their number.
+const (
+	Tags      Column = iota // the rule's groups, techniques and compliance tags
+	Addresses               // the fields of "srcip"
+	Accounts                // the fields of "user", and their domains
+	Columns
+)
+
+var tagFields = []string{
+	"rule.groups", "rule.mitre.id", "rule.mitre.tactic", "rule.mitre.technique",
+	"rule.pci_dss", "rule.gdpr", "rule.hipaa", "rule.nist_800_53", "rule.tsc", "rule.gpg13", "rule.cis",
+}
+
+// addressFields lists the fields of the short name "srcip". Top values count only the first
+// countedAddresses, because one alert can spell a client in two ways. The others are for alerts of
+// Wazuh's ruleset, which lack the common fields.
+var addressFields = []string{
+	"data.srcip", winData + "ipAddress",
+	"data.src_ip", "data.remip", "data.source_address", winData + "sourceIp",
+	"data.aws.sourceIPAddress", "data.aws.client_ip", "data.aws.httpRequest.clientIp",
+	"data.aws.service.action.networkConnectionAction.remoteIpDetails.ipAddressV4",
+	"data.office365.ClientIP", "data.ms-graph.ipAddress", "data.ipAddress", "data.properties.ipAddress",
+	"data.gcp.protoPayload.requestMetadata.callerIp", "data.gcp.jsonPayload.sourceIP", "data.github.actor_ip",
+}
+
+const countedAddresses = 2
+
+// Field is the number of an indexed field. Indexes store it, so a change of the fields or of their
+// order needs a new version of their format.
+type Field uint8
+
+type indexedField struct {
+	path    string
+	column  Column
+	account *AccountField // nil unless the field names an account
+}
+
+var indexedFields = listIndexedFields()
+
+func listIndexedFields() []indexedField {
+	fields := make([]indexedField, 0, len(addressFields)+len(tagFields)+2*len(AccountFields))
+	for _, path := range addressFields {
+		fields = append(fields, indexedField{path: path, column: Addresses})
+	}
+	for _, path := range tagFields {
+		fields = append(fields, indexedField{path: path, column: Tags})
+	}
+	for i, f := range AccountFields {
+		fields = append(fields, indexedField{path: f.Path, column: Accounts, account: &AccountFields[i]})
+		domain := indexedField{path: f.DomainPath, column: Accounts}
+		if f.DomainPath != "" && !slices.Contains(fields, domain) {
+			fields = append(fields, domain)
+		}
+	}
+	return fields
+}
+
+// IsValid reports whether f is the number of a field.
+func (f Field) IsValid() bool { return int(f) < len(indexedFields) }
+
+// Path returns the field's path, such as "data.srcip".
+func (f Field) Path() string { return indexedFields[f].path }
+
+// Column returns the column that has the field's values.
+func (f Field) Column() Column { return indexedFields[f].column }
+
+// Value is a value of an indexed field.
+type Value struct {
+	Field   Field
+	IsBelow bool // the field is an object that holds a value; Text is empty
+	Text    []byte
+}
+
+// keyAt is the offset of the first byte after "data." or "rule.".
+const keyAt = len("data.")
+
+// fieldsByKey lists the fields by the byte of their path at keyAt, the longest first. Indexing looks
+// up every path of an alert, and most meet an empty list here.
+var fieldsByKey = func() (table [256][]Field) {
+	for i, f := range indexedFields {
+		key := f.path[keyAt]
+		table[key] = append(table[key], Field(i))
+	}
+	for _, fields := range table {
+		slices.SortStableFunc(fields, func(a, b Field) int { return len(b.Path()) - len(a.Path()) })
+	}
+	return table
+}()
+
+// ValueAt returns what an index holds of the value at a path, or false if it holds nothing.
+func ValueAt(path, text []byte) (Value, bool) {
+	if len(path) <= keyAt {
+		return Value{}, false
+	}
+	for _, f := range fieldsByKey[path[keyAt]] {
+		if string(path) == f.Path() {
+			return Value{Field: f, Text: text}, true
+		}
+		if isBelow(view(path), f.Path()) {
+			return Value{Field: f, IsBelow: true}, true
+		}
+	}
+	return Value{}, false
+}
+
+// MayBeIndexed reports whether a member of "data" with this path can hold an indexed value. A list
+// of objects can have one further down.
+func MayBeIndexed(path []byte) bool {
+	if len(path) <= keyAt {
+		return false
+	}
+	return slices.ContainsFunc(fieldsByKey[path[keyAt]], func(f Field) bool {
+		return strings.HasPrefix(view(path), f.Path()) || isBelow(f.Path(), view(path))
+	})
+}
+
+// ColumnOf returns the column that has the values of all paths, and for each Field whether it is one
+// of them. covers is nil if no column has all.
+func ColumnOf(paths []string) (column Column, covers []bool) {
+	covers = make([]bool, len(indexedFields))
+	for i, path := range paths {
+		v, isIndexed := ValueAt([]byte(path), nil)
+		if !isIndexed || v.IsBelow || i > 0 && v.Field.Column() != column {
+			return 0, nil
+		}
+		column = v.Field.Column()
+		covers[v.Field] = true
+	}
+	return column, covers
+}
+
+// Holds reports whether an alert satisfies t, given its values in t.Column. It needs t.IsIndexed.
+func (t *Test) Holds(values []Value) bool {
+	for i := range values {
+		v := &values[i]
+		switch {
+		case !t.covers[v.Field], v.IsBelow && !t.isAnyValue:
+		case t.Op == HasAccount:
+			if t.isAccount(v, values) {
+				return true
+			}
+		case t.Passes(v.Text):
+			return true
+		}
+	}
+	return false
+}
+
+// findColumn sets the members of t that follow from its fields.
+func (t *Test) findColumn() {
+	t.Column, t.covers = ColumnOf(t.fields)
+	t.IsIndexed = t.covers != nil
+	if !t.IsIndexed || !t.isAnyValue {
+		return
+	}
+	for i, f := range indexedFields {
+		t.covers[i] = t.concerns(f.path) // an indexed field can lie below another
+	}
+}
