@@ -75,11 +75,17 @@ type bucketBlock struct {
 	read    func(buffer []byte) (text []byte, err error)
 }
 
+// mayPass reports false if the block's filter rules out a test.
+func (b *bucketBlock) mayPass(test int) bool {
+	lacks := b.index.lacks[test]
+	return lacks == nil || !lacks[b.number]
+}
+
 // fill sets all rows to No if the block's filter rules out a test, and otherwise to Maybe.
 func (b *bucketBlock) fill(test int, rows []alertquery.Truth) {
-	truth := alertquery.Maybe
-	if lacks := b.index.lacks[test]; lacks != nil && lacks[b.number] {
-		truth = alertquery.No
+	truth := alertquery.No
+	if b.mayPass(test) {
+		truth = alertquery.Maybe
 	}
 	alertquery.Fill(rows, truth)
 }

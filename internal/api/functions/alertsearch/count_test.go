@@ -49,8 +49,8 @@ func TestTop_MemoryIsBounded(t *testing.T) {
 	c := newTopCounter("data.url")
 	for i := range 3 * maxCounted {
 		text := fmt.Appendf(nil, "frequent%d", i)
-		c.addRead(blockValues{text, []int{len("frequent"), len(text), endOfAlert}})
-		c.add(&scanner{}, blockValues{})
+		c.addLists(&blockValues{text: text, ends: []int{len("frequent"), len(text)}, lists: []valueList{{end: 2, alerts: 1}}})
+		c.add(&scanner{}, nil)
 	}
 	top, _ := mergeTop("data.url", 1, []nodeTop{c.report(1, nil)})
 	if len(c.values) > maxCounted || top.Values[0] != (Value{Value: "frequent", Count: 3 * maxCounted}) || top.Uncertain == 0 {

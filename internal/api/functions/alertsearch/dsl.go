@@ -134,6 +134,8 @@ func (t *translator) expr(e *alertquery.Expr) object {
 		return oneOf(nodeName, e.Parts, t.node)
 	case e.Op == alertquery.InGroup:
 		return t.agents(t.members[e.Parts[0]])
+	case e.Op == alertquery.HasAccount:
+		return t.account(e)
 	case e.Field == alertquery.AgentID && len(e.Parts) == 1:
 		return oneOf(e.Field, e.Parts, agent.Manager.String())
 	case e.Field == alertquery.AgentID:

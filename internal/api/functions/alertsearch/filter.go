@@ -88,9 +88,10 @@ type scanner struct {
 	isVisible agentSet
 	isInDoubt agentSet           // see filter.doubtsAbout
 	passes    []agentSet         // for each test that depends only on the agent
-	truths    []alertquery.Truth // by kind or by source
+	truths    []alertquery.Truth // by kind, source or list
 	digits    []byte
 	states    rowStates
+	found     []blockValues // for each counted field
 }
 
 func newScanner(f *filter, r *alertindex.Reader) *scanner {
@@ -219,12 +220,30 @@ func (s *scanner) fill(test int, rows []alertquery.Truth) {
 		for row := range rows {
 			rows[row] = alertquery.Known(s.passes[test].has(b, b.Source(row)))
 		}
-	case s.fetched != nil:
-		s.fetched.fill(test, rows)
-	case b.MayHave(t.Required):
-		alertquery.Fill(rows, alertquery.Maybe)
-	default:
+	case !s.mayPass(test):
 		alertquery.Fill(rows, alertquery.No)
+	case t.IsIndexed && b.Values(t.Column) != nil:
+		s.fillFromValues(t, b.Values(t.Column), rows)
+	default:
+		alertquery.Fill(rows, alertquery.Maybe)
+	}
+}
+
+// mayPass reports false if the block's filter rules out a test.
+func (s *scanner) mayPass(test int) bool {
+	if s.fetched != nil {
+		return s.fetched.mayPass(test)
+	}
+	return s.block.MayHave(s.matcher.Tests[test].Required)
+}
+
+func (s *scanner) fillFromValues(t *alertquery.Test, values *alertindex.Values, rows []alertquery.Truth) {
+	for list := range values.Lists() {
+		s.truths = append(s.truths, alertquery.Known(t.Holds(values.List(list))))
+	}
+	s.truths[alertindex.Unknown] = alertquery.Maybe
+	for row := range rows {
+		rows[row] = s.truths[values.ListOf(row)]
 	}
 }
 
@@ -233,7 +252,7 @@ func usesFilter(t *alertquery.Test) bool {
 	return len(t.Required) > 0 && !isColumn(t.Field)
 }
 
-// isColumn reports whether the index has a field's value for each row.
+// isColumn reports whether a field's value follows from a row's kind or source in every index.
 func isColumn(field string) bool {
 	return slices.Contains([]string{alertquery.RuleID, alertquery.RuleLevel, alertquery.AgentID, alertquery.AgentName}, field)
 }

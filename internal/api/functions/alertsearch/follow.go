@@ -111,6 +111,8 @@ type followRequest struct {
 	Query
 	From  followPlace `json:"from"`
 	AtEnd bool        `json:"at_end"` // only ask where the files end
+
+	KnowsAccounts bool `json:"knows_accounts,omitempty"` // see accountProblems
 }
 
 type followReply struct {
@@ -121,7 +123,8 @@ type followReply struct {
 
 	doubtFlags
 
-	Withholds bool `json:"withholds"` // always true; see errOutdated
+	KnowsAccounts bool `json:"knows_accounts"` // see accountProblems
+	Withholds     bool `json:"withholds"`      // always true; see errOutdated
 }
 
 // Follow returns the alerts that the nodes have written since the call that returned cursor.
@@ -155,7 +158,7 @@ func (c *Cluster) Follow(ctx context.Context, who User, q Query, cursor string) 
 		if _, ok := places.Nodes[n.Name]; !ok {
 			places.Nodes[n.Name] = followPlace{Since: places.Start}
 		}
-		r := followRequest{q, places.Nodes[n.Name], atEnd}
+		r := followRequest{Query: q, From: places.Nodes[n.Name], AtEnd: atEnd}
 		wg.Go(func() { replies[i], errs[i] = c.followOn(ctx, who, n, r) })
 	}
 	wg.Wait()

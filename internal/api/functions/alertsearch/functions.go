@@ -87,6 +87,8 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 	}
 	r.Withholds = true
 	r.KnowsRemoved = true
+	r.KnowsAccounts = true
+	r.Problems = append(r.Problems, args.Request.accountProblems(args.Request.KnowsAccounts, askerLacksAccounts)...)
 	r.Uptime = time.Since(f.Store.started)
 	if args.Request.HasBucket {
 		r.Disk = bucketout.DiskOf(f.Store.cfg.Home)
@@ -103,6 +105,8 @@ func (f Functions) follow(ctx context.Context, c *dapi.Call, args requestArgs[fo
 		return nil, err
 	}
 	r.Withholds = true
+	r.KnowsAccounts = true
+	r.Problems = append(r.Problems, args.Request.accountProblems(args.Request.KnowsAccounts, askerLacksAccounts)...)
 	return result.NewPlain(answer[*followReply]{r})
 }
 

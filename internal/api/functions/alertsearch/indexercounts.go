@@ -65,6 +65,11 @@ return null;`
 // valuesOf returns the aggregation that counts the values of a name in Query.Top, and the clause
 // for the documents without one. It returns nil if the indexer can't count them.
 func (s *indexerSearch) valuesOf(name string, options object) (values, missing object) {
+	if name == alertquery.User {
+		script, present := s.accountValues()
+		options["script"] = script
+		return s.withoutClosed(name, object{"terms": options}, not(present))
+	}
 	paths, _ := topPaths(name) // the request is valid
 	var present []object
 	for _, path := range paths {
@@ -98,6 +103,11 @@ func (s *indexerSearch) valuesOf(name string, options object) (values, missing o
 	default:
 		options["script"] = object{"source": valuesScript, "params": object{"fields": paths}}
 	}
+	return s.withoutClosed(name, values, missing)
+}
+
+// withoutClosed makes the results of valuesOf count a closed field as missing.
+func (s *indexerSearch) withoutClosed(name string, values, missing object) (_, _ object) {
 	open := allOf()
 	if closed := s.guards.closedFor(name); closed != nil {
 		open = not(closed)

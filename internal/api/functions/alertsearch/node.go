@@ -2,6 +2,7 @@ package alertsearch
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
@@ -15,6 +16,7 @@ const errOutdated = sentence("It runs " + buildinfo.Outdated + ". Upgrade it to 
 // findOn sends a request to one node.
 func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (reply, error) {
 	r.Sent = time.Now()
+	r.KnowsAccounts = true
 	found, err := ask[reply](ctx, c, who, n, findFunction, "request", &r)
 	if err != nil {
 		return reply{}, err
@@ -23,6 +25,11 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 		return reply{}, errOutdated
 	}
 	found.lacksRemoved = !found.KnowsRemoved && c.needsRemovedAgents(who, r.Text)
+	problem := nodeLacksAccounts
+	if r.Bucket != nil {
+		problem = readerLacksAccounts
+	}
+	found.Problems = append(found.Problems, r.accountProblems(found.KnowsAccounts, problem)...)
 	return r.checkStates(found)
 }
 
@@ -40,13 +47,41 @@ func (c *Cluster) needsRemovedAgents(who User, text string) bool {
 	return usesGroups
 }
 
+// In Testudo 0.4, "user" stands for fewer fields, and for one spelling of an account.
+const (
+	lacksAccounts       = " runs an earlier release, in which “user” finds fewer accounts and spellings."
+	nodeLacksAccounts   = "It" + lacksAccounts + " Upgrade it."
+	askerLacksAccounts  = "The node that you have asked" + lacksAccounts + " Ask an upgraded node."
+	readerLacksAccounts = "The reader of the bucket" + lacksAccounts + " Upgrade the master."
+)
+
+// accountProblems returns the problem if a valid query tests or counts "user", and the other node
+// hasn't set the flag KnowsAccounts.
+func (q *Query) accountProblems(knowsAccounts bool, problem string) []string {
+	if knowsAccounts {
+		return nil
+	}
+	usesAccounts := slices.Contains(q.Top, alertquery.User)
+	query, _ := alertquery.Parse(q.Text) // the query is valid
+	query.Conditions(func(e *alertquery.Expr) { usesAccounts = usesAccounts || e.IsOfUser })
+	if !usesAccounts {
+		return nil
+	}
+	return []string{problem}
+}
+
 // followOn asks one node for its new alerts.
 func (c *Cluster) followOn(ctx context.Context, who User, n Node, r followRequest) (followReply, error) {
+	r.KnowsAccounts = true
 	found, err := ask[followReply](ctx, c, who, n, followFunction, "request", r)
-	if err == nil && !found.Withholds {
+	if err != nil {
+		return followReply{}, err
+	}
+	if !found.Withholds {
 		return followReply{}, errOutdated
 	}
-	return found, err
+	found.Problems = append(found.Problems, r.accountProblems(found.KnowsAccounts, nodeLacksAccounts)...)
+	return found, nil
 }
 
 // alertOn asks one node for an alert. The result is nil if the node doesn't have it.

@@ -35,6 +35,8 @@ type request struct {
 	WantsHeld bool      `json:"wants_held,omitempty"`
 	Wanted    wanted    `json:"wanted,omitzero"`
 
+	KnowsAccounts bool `json:"knows_accounts,omitempty"` // see accountProblems
+
 	Inbox inbox.Version `json:"inbox,omitzero"` // with Query.State; a running search keeps its own
 }
 
@@ -143,9 +145,10 @@ type reply struct {
 
 	doubtFlags
 
-	HasStates    bool `json:"has_marks,omitempty"` // the node has applied Query.State
-	KnowsRemoved bool `json:"knows_removed"`       // false from Testudo 0.4, which forgets the groups of removed agents
-	Withholds    bool `json:"withholds"`           // always true; see errOutdated
+	HasStates     bool `json:"has_marks,omitempty"` // the node has applied Query.State
+	KnowsRemoved  bool `json:"knows_removed"`       // false from Testudo 0.4, which forgets the groups of removed agents
+	KnowsAccounts bool `json:"knows_accounts"`      // see accountProblems
+	Withholds     bool `json:"withholds"`           // always true; see errOutdated
 
 	lacksRemoved bool // set by the asking node; see lacksRemovedNote
 }

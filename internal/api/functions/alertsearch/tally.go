@@ -53,7 +53,7 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 			return math.MinInt64, err
 		}
 	}
-	values, err := readValues(s, t.tops)
+	values, err := s.findValues(t.tops)
 	if err != nil {
 		return math.MinInt64, err
 	}
@@ -79,7 +79,7 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 	t.anyLevel.Add(counts)
 	t.anyLevel.Add(low)
 	for i, top := range t.tops {
-		top.add(s, values[i])
+		top.add(s, &values[i])
 	}
 	if t.Groups > 0 {
 		t.groups.add(s, t.GroupAxis)

@@ -36,70 +36,38 @@ func topPaths(name string) ([]string, error) {
 
 // topCounter counts the values of a field on one node.
 type topCounter struct {
-	paths   []string
+	paths          []string
+	objects        []string // lead to the paths; see alertquery.Walker.Fields
+	column         alertquery.Column
+	covers         []bool // see alertquery.ColumnOf
+	countsAccounts bool
+
 	values  map[string]*counted
 	bytes   int
 	missing int
 	lost    int // upper bound of the count that a value has lost to forget
-	alerts  int // numbers the alerts, so that each counts a value once
+	lists   int // numbers the lists of values, so that each alert counts a value once
 	perKey  []int
 }
 
 type counted struct {
-	count, lastAlert int
-	label            string // label of an agent.id
-	latest           *hit   // latest alert of a rule.id
+	count, lastList int
+	label           string // label of an agent.id
+	latest          *hit   // latest alert of a rule.id
 }
 
 func newTopCounter(name string) *topCounter {
 	paths, _ := topPaths(name) // the request is valid
-	return &topCounter{paths: paths, values: map[string]*counted{}}
+	c := &topCounter{paths: paths, objects: paths, countsAccounts: name == alertquery.User, values: map[string]*counted{}}
+	c.column, c.covers = alertquery.ColumnOf(paths)
+	if c.countsAccounts {
+		c.objects = alertquery.AccountObjects
+	}
+	return c
 }
 
-func (c *topCounter) needsText() bool {
-	return !slices.Contains([]string{nodeField, alertquery.RuleID, alertquery.RuleLevel, alertquery.AgentID, alertquery.AgentName}, c.paths[0])
-}
-
-// blockValues holds the values that a field has in a block's matches.
-type blockValues struct {
-	text []byte
-	ends []int // in text; endOfAlert follows the values of each alert
-}
-
-const endOfAlert = -1
-
-// readValues reads the fields that have no column from the lines of a block's matches.
-func readValues(s *scanner, tops []*topCounter) ([]blockValues, error) {
-	found := make([]blockValues, len(tops))
-	var w alertquery.Walker
-	for _, c := range tops {
-		if c.needsText() {
-			w.Fields = append(w.Fields, c.paths...)
-		}
-	}
-	if len(w.Fields) == 0 || len(s.rows) == 0 {
-		return found, nil
-	}
-	if err := s.readText(); err != nil {
-		return nil, err
-	}
-	visit := func(path, value []byte) bool {
-		for i, c := range tops {
-			if slices.Contains(c.paths, string(path)) {
-				found[i].text = appendValue(found[i].text, value)
-				found[i].ends = append(found[i].ends, len(found[i].text))
-			}
-		}
-		return true
-	}
-	for _, row := range s.rows {
-		w.Walk(s.line(row), visit)
-		for i := range found {
-			found[i].ends = append(found[i].ends, endOfAlert)
-		}
-	}
-	return found, nil
-}
+// needsValues reports whether c counts the result of findValues, and not kinds, sources or nodes.
+func (c *topCounter) needsValues() bool { return c.paths[0] != nodeField && !isColumn(c.paths[0]) }
 
 // appendValue appends a value in the form of Value.Value. A shortened one is longer than MaxText.
 func appendValue(dst, value []byte) []byte {
@@ -112,7 +80,7 @@ func appendValue(dst, value []byte) []byte {
 func (c *topCounter) entry(value []byte) *counted {
 	v := c.values[string(value)]
 	if v == nil {
-		v = &counted{lastAlert: -1}
+		v = &counted{lastList: -1}
 		c.values[string(value)] = v
 		c.bytes += len(value)
 	}
@@ -120,11 +88,11 @@ func (c *topCounter) entry(value []byte) *counted {
 }
 
 // add counts the values of a block's matches.
-func (c *topCounter) add(s *scanner, read blockValues) {
+func (c *topCounter) add(s *scanner, found *blockValues) {
 	switch field := c.paths[0]; {
 	case len(s.rows) == 0:
-	case c.needsText():
-		c.addRead(read)
+	case c.needsValues():
+		c.addLists(found)
 	case field == nodeField:
 		c.entry([]byte(s.node)).count += len(s.rows)
 	case field == alertquery.RuleID || field == alertquery.RuleLevel:
@@ -185,24 +153,21 @@ func (c *topCounter) eachKey(s *scanner, keys int, keyOf func(row int) int, f fu
 	}
 }
 
-func (c *topCounter) addRead(read blockValues) {
-	start := 0
-	hasValue := false
-	for _, end := range read.ends {
-		if end == endOfAlert {
-			c.alerts++
-			if !hasValue {
-				c.missing++
+func (c *topCounter) addLists(found *blockValues) {
+	first, start := 0, 0
+	for _, list := range found.lists {
+		c.lists++
+		if list.end == first {
+			c.missing += list.alerts
+		}
+		for _, end := range found.ends[first:list.end] {
+			if v := c.entry(found.text[start:end]); v.lastList != c.lists {
+				v.count += list.alerts
+				v.lastList = c.lists
 			}
-			hasValue = false
-			continue
+			start = end
 		}
-		if v := c.entry(read.text[start:end]); v.lastAlert != c.alerts {
-			v.count++
-			v.lastAlert = c.alerts
-		}
-		start = end
-		hasValue = true
+		first = list.end
 	}
 }
 
@@ -241,15 +206,35 @@ func compareValues(a, b Value) int {
 	return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Value, b.Value))
 }
 
-func (c *topCounter) report(limit int, wanted []string) nodeTop {
-	all := make([]Value, 0, len(c.values))
-	for value, v := range c.values {
-		all = append(all, Value{Value: value, Count: v.count})
+// mostFrequent returns the first n values in the order of compareValues, without sorting the others.
+func (c *topCounter) mostFrequent(n int) []Value {
+	first := make([]Value, 0, 2*n)
+	cut := func() {
+		slices.SortFunc(first, compareValues)
+		first = first[:min(len(first), n)]
 	}
-	slices.SortFunc(all, compareValues)
+	var last Value // of the first n so far; its count is 0 until there are enough
+	for text, v := range c.values {
+		value := Value{Value: text, Count: v.count}
+		if v.count < last.Count || v.count == last.Count && text > last.Value {
+			continue
+		}
+		first = append(first, value)
+		if len(first) == 2*n {
+			cut()
+			last = first[n-1]
+		}
+	}
+	cut()
+	return first
+}
+
+func (c *topCounter) report(limit int, wanted []string) nodeTop {
+	spare := 2*limit + 100 // a value that is first overall may be far from it on each node
+	all := c.mostFrequent(spare + 1)
 	top := nodeTop{Lost: c.lost, Missing: c.missing}
 	listed := map[string]bool{}
-	if spare := 2*limit + 100; len(all) > spare { // a value that is first overall may be far from it on each node
+	if len(all) > spare {
 		top.Below = all[spare].Count
 		all = all[:spare]
 	}

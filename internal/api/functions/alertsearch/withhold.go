@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/event"
 	"testudo/internal/installation/agent"
@@ -13,6 +14,7 @@ import (
 
 // This file removes other agents' data from the alerts of a user who may read only some agents
 // (docs/reference/search.md#data-of-other-agents). Searches match and count the reduced alert.
+// The index has no value that is withheld here; a further withheld field must not be indexed either.
 
 // The fields that can hold data of other agents.
 const (
@@ -26,7 +28,7 @@ const (
 // An agent logs each command of an active response, with the alert that has caused it. Such a log
 // is an echo. The quoted alert can be any agent's.
 const (
-	echoWord  = "extra_args"
+	echoWord  = alertindex.EchoWord
 	echoStart = `"parameters":{"` + echoWord + `":`
 	echoAlert = `],"alert":`
 	echoAgent = "data.parameters.alert.agent.id"

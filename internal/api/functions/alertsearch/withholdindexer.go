@@ -129,5 +129,8 @@ func (q *Query) readsQuotes() bool {
 			fields = append(fields, e.Field)
 		}
 	})
-	return slices.ContainsFunc(fields, func(field string) bool { return field == "" || isCorrelated(field) || isEchoed(field) })
+	mayQuote := func(field string) bool {
+		return field == "" || field == alertquery.User || isCorrelated(field) || isEchoed(field)
+	}
+	return slices.ContainsFunc(fields, mayQuote)
 }
