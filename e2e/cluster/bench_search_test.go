@@ -19,7 +19,7 @@ func TestBenchSearch_MeasuresARealNode(t *testing.T) {
 		t.Fatalf("report: %+v", r)
 	}
 	for _, run := range r.Runs {
-		if run.IndexBytes <= 0 || run.PeakRSS == 0 || run.MS["a rare word"].Median <= 0 {
+		if run.IndexBytes <= 0 || run.PeakRSS == 0 || run.MS["a rare word"].Median <= 0 || run.MS["the report"].Median <= 0 {
 			t.Errorf("run: %+v", run)
 		}
 	}

@@ -105,7 +105,11 @@ const NewNode = "new node"
 
 // startEventNode starts a cluster of one node and waits until it analyses events.
 func startEventNode(ctx context.Context, dir string, prepare func(*localcluster.Node) error) (*localcluster.Cluster, error) {
-	f, err := localcluster.New(ctx, localcluster.Options{Dir: dir, Prepare: prepare})
+	return startEventNodeWith(ctx, localcluster.Options{Dir: dir, Prepare: prepare})
+}
+
+func startEventNodeWith(ctx context.Context, o localcluster.Options) (*localcluster.Cluster, error) {
+	f, err := localcluster.New(ctx, o)
 	if err != nil {
 		return nil, err
 	}

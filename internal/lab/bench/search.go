@@ -1,10 +1,13 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -22,9 +25,11 @@ import (
 
 // SearchOptions configures Search.
 type SearchOptions struct {
-	Alerts []int         // the sizes to measure, ascending
-	Time   time.Duration // duration of each load on the analysis
-	Dir    string        // directory in which the node is installed; "" for a temporary one
+	Alerts    []int         // the sizes to measure, ascending
+	Addresses int           // the number of rare addresses; 0 for 50,000
+	Time      time.Duration // duration of each load on the analysis
+	Dir       string        // directory in which the node is installed; "" for a temporary one
+	Keep      bool          // leave the node's home there
 
 	Progress func(text string) // may be nil
 }
@@ -34,6 +39,7 @@ type SearchReport struct {
 	Machine    Machine     `json:"machine"`
 	AlertBytes int         `json:"alert_bytes"` // mean size of an alert in the files
 	Runs       []SearchRun `json:"runs"`
+	Home       string      `json:"home,omitempty"` // with SearchOptions.Keep
 
 	// Events a second that the analysis takes at full load, without and with constant scans.
 	Alone     Figure `json:"events_alone"`
@@ -42,11 +48,12 @@ type SearchReport struct {
 
 // SearchRun describes the searches among one number of alerts.
 type SearchRun struct {
-	Alerts     int               `json:"alerts"`
-	IndexCPU   float64           `json:"index_cpu_us"` // for each alert, including its decompression
-	IndexBytes float64           `json:"index_bytes"`  // for each alert
-	MS         map[string]Figure `json:"ms"`           // by search
-	PeakRSS    int64             `json:"peak_rss"`     // during the searches
+	Alerts     int                `json:"alerts"`
+	IndexCPU   float64            `json:"index_cpu_us"` // for each alert, including its decompression
+	IndexBytes float64            `json:"index_bytes"`  // for each alert
+	MS         map[string]Figure  `json:"ms"`           // by search
+	CPUMS      map[string]float64 `json:"cpu_ms"`       // the node's mean CPU time, by search
+	PeakRSS    int64              `json:"peak_rss"`     // during the searches
 }
 
 // timedSearch is a query, with the number of matches that it must count.
@@ -65,16 +72,28 @@ var (
 		{"top rules", alertsearch.Query{Top: []string{"rule"}, Values: 10}, everyAlert},
 		{"a rare word", alertsearch.Query{Text: rareWord, Rows: 50, Count: true}, func(h *searchHistory) int { return h.days }},
 		{"groups, as on the page", alertsearch.Query{Bars: 100, Groups: 50}, everyAlert},
+		{"count of a technique", countOf("mitre:" + countedTechnique), func(h *searchHistory) int { return h.counts.technique }},
+		{"count of a rule group", countOf("rule.groups:" + countedGroup), func(h *searchHistory) int { return h.counts.group }},
+		{"count of a user", countOf("user:" + countedUser), func(h *searchHistory) int { return h.counts.user }},
+		{"count of an address", countOf("srcip:" + string(appendAddress(nil, countedAddress))), func(h *searchHistory) int { return h.counts.address }},
+		{"top addresses", alertsearch.Query{Top: []string{"srcip"}, Values: 10}, everyAlert},
+		{"top users", alertsearch.Query{Top: []string{"user"}, Values: 10}, everyAlert},
 		{"scan: part of a word", fullScan, func(h *searchHistory) int { return h.days }},
 		{"scan: two common words", alertsearch.Query{Text: "failed root", Rows: 50, Count: true}, nil},
-		{"scan: top addresses", alertsearch.Query{Top: []string{"data.srcip"}, Values: 10}, everyAlert},
+		{"scan: top ports", alertsearch.Query{Top: []string{"data.srcport"}, Values: 10}, everyAlert},
 	}
 )
+
+// reportRow names the measurement of "testudo report".
+const reportRow = "the report"
+
+func countOf(query string) alertsearch.Query { return alertsearch.Query{Text: query, Count: true} }
 
 // searchBench is the state of one call of Search.
 type searchBench struct {
 	node    *localcluster.Node
 	history searchHistory
+	reports int // the number of calls of report
 }
 
 // Search measures searches on one node. The node analyses some events, and varied copies of
@@ -83,12 +102,16 @@ type searchBench struct {
 func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	o.Progress("starting a node")
-	f, err := startEventNode(ctx, o.Dir, nil)
+	f, err := startEventNodeWith(ctx, localcluster.Options{Dir: o.Dir, Keep: o.Keep})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	b, r := &searchBench{node: f.Master()}, &SearchReport{Machine: thisMachine()}
+	b.history.addresses = cmp.Or(o.Addresses, 50_000)
+	if o.Keep {
+		r.Home = b.node.Home
+	}
 	messages, err := eventMessages(indexerMix, searchAgents)
 	if err != nil {
 		return nil, err
@@ -97,7 +120,7 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 		return nil, err
 	}
 	for _, alerts := range o.Alerts {
-		run := SearchRun{Alerts: alerts, MS: map[string]Figure{}}
+		run := SearchRun{Alerts: alerts, MS: map[string]Figure{}, CPUMS: map[string]float64{}}
 		o.Progress(fmt.Sprintf("writing and indexing %d alerts", alerts))
 		if err := b.grow(ctx, &run); err != nil {
 			return nil, err
@@ -141,23 +164,68 @@ func (b *searchBench) grow(ctx context.Context, run *SearchRun) error {
 
 func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
 	for _, s := range timedSearches {
-		var ms Samples
-		for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
-			start := time.Now()
-			n, err := b.count(ctx, s.query)
-			if err == nil && (n == 0 || s.want != nil && n != s.want(&b.history)) {
-				err = fmt.Errorf("it counts %d alerts", n)
-			}
-			if err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
-			}
-			ms = append(ms, time.Since(start).Seconds()*1000)
+		if err := b.measure(run, s.name, func() error { return b.check(ctx, s) }); err != nil {
+			return err
 		}
-		run.MS[s.name] = figure(ms)
+	}
+	if err := b.measure(run, reportRow, func() error { return b.report(ctx) }); err != nil {
+		return err
 	}
 	usage, err := b.node.Usage()
 	run.PeakRSS = usage.PeakRSS
 	return err
+}
+
+// measure repeats a search for about five seconds, and adds its times to run.
+func (b *searchBench) measure(run *SearchRun, name string, search func() error) error {
+	before, err := b.node.Usage()
+	if err != nil {
+		return err
+	}
+	var ms Samples
+	for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
+		start := time.Now()
+		if err := search(); err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		ms = append(ms, time.Since(start).Seconds()*1000)
+	}
+	after, err := b.node.Usage()
+	run.MS[name] = figure(ms)
+	run.CPUMS[name] = (after.CPU - before.CPU).Seconds() * 1000 / float64(len(ms))
+	return err
+}
+
+// check runs a search, and fails if its count is wrong.
+func (b *searchBench) check(ctx context.Context, s timedSearch) error {
+	n, err := b.count(ctx, s.query)
+	if err != nil {
+		return err
+	}
+	if n == 0 || s.want != nil && n != s.want(&b.history) {
+		return fmt.Errorf("it counts %d alerts", n)
+	}
+	return nil
+}
+
+// report runs "testudo report" for the earlier days. Each call has its own start, so that no answer
+// is reused. The report may be incomplete, because the node has no agents and no feeds.
+func (b *searchBench) report(ctx context.Context) error {
+	const exitIncomplete = 3
+	b.reports++
+	since := b.history.start().Add(-time.Duration(b.reports) * time.Second)
+	html, err := b.node.Run(ctx, "", "report", "--since", since.Format(time.RFC3339), "--until", b.history.end.Format(time.RFC3339), "-")
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitIncomplete {
+		err = nil
+	}
+	if err != nil {
+		return err
+	}
+	digits := strings.ReplaceAll(html, ",", "")
+	if !strings.Contains(digits, fmt.Sprint(b.history.alerts)) || !strings.Contains(html, "PCI DSS") {
+		return errors.New("it lacks the number of alerts, or their compliance tags")
+	}
+	return nil
 }
 
 // count runs a search over the earlier days. Each call has its own Cluster and its own time, so
@@ -252,14 +320,25 @@ func (r *SearchReport) Table(width int) string {
 		rows = append(rows, row)
 	}
 	add("", func(run *SearchRun) string { return fmt.Sprint(run.Alerts) })
-	for _, s := range timedSearches {
-		add(s.name, func(run *SearchRun) string { return fmt.Sprintf("%.0fms", run.MS[s.name].Median) })
+	addTimes := func(name string) {
+		add(name, func(run *SearchRun) string {
+			return fmt.Sprintf("%.0fms (%.0fms)", run.MS[name].Median, run.CPUMS[name])
+		})
 	}
+	for _, s := range timedSearches {
+		addTimes(s.name)
+	}
+	addTimes(reportRow)
 	add("peak memory", func(run *SearchRun) string { return terminal.Size(run.PeakRSS) })
 	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })
 	add("index, bytes an alert", func(run *SearchRun) string { return fmt.Sprintf("%.0f", run.IndexBytes) })
+	kept := ""
+	if r.Home != "" {
+		kept = "The node's home is kept in " + r.Home + ".\n"
+	}
 	return terminal.Table(tableColumns(1, slices.Concat(titles, rows[0][1:])...), rows[1:], width) +
+		"The node's CPU time for a search is in brackets.\n" +
 		fmt.Sprintf("Alerts have %d bytes on average, and come from %d agents. Every count was checked.\n", r.AlertBytes, searchAgents) +
 		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, and %.0f during scans (%+.0f%%).\n",
-			r.Alone.Median, r.WithScans.Median, 100*(r.WithScans.Median/r.Alone.Median-1))
+			r.Alone.Median, r.WithScans.Median, 100*(r.WithScans.Median/r.Alone.Median-1)) + kept
 }

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -27,14 +28,64 @@ const (
 	searchAgents = 1000
 	alertsPerDay = 2_000_000
 	rareWord     = "xylophone" // one alert of each day has it
+
+	commonAddresses = 100
+
+	// The searches count the alerts that have these.
+	countedTechnique = "T1110"
+	countedGroup     = "authentication_failed"
+	countedUser      = "deploy"
+	countedAddress   = 7 // see appendAddress
 )
 
 // searchHistory writes the alerts of the days before yesterday.
 type searchHistory struct {
 	dir          alertindex.Dir
-	end          time.Time  // the midnight after the newest day
-	samples      [][][]byte // real alerts, cut around the values that each copy replaces
+	end          time.Time // the midnight after the newest day
+	samples      []searchSample
+	addresses    int // the number of rare ones
 	days, alerts int
+
+	mu     sync.Mutex // guards counts while days are written
+	counts searchCounts
+}
+
+// searchSample is a real alert.
+type searchSample struct {
+	pieces [][]byte     // see cutAroundValues
+	counts searchCounts // each is 1 or 0; address is 1 if it has any source address
+}
+
+// searchCounts holds the numbers of alerts with countedTechnique and so on.
+type searchCounts struct{ technique, group, user, address int }
+
+func (c *searchCounts) add(other searchCounts) {
+	c.technique += other.technique
+	c.group += other.group
+	c.user += other.user
+	c.address += other.address
+}
+
+// newSearchSample finds what the searches count in an alert, without the code that they use.
+func newSearchSample(line []byte) searchSample {
+	count := func(pattern *lazyregexp.Regexp) int { return len(pattern.FindAllIndex(line, 1)) }
+	return searchSample{
+		pieces: cutAroundValues(bytes.Clone(line)),
+		counts: searchCounts{count(hasTechnique), count(hasGroup), count(hasUser), count(hasAddress)},
+	}
+}
+
+var (
+	hasTechnique = lazyregexp.New(`"mitre":\{"id":\[[^\]]*"` + countedTechnique + `[."]`)
+	hasGroup     = lazyregexp.New(`"groups":\[[^\]]*"` + countedGroup + `"`)
+	hasUser      = lazyregexp.New(`"(dstuser|srcuser|targetUserName)":"` + countedUser + `["(]`)
+	hasAddress   = lazyregexp.New(`"(srcip|ipAddress)":"\d+\.`)
+)
+
+// appendAddress appends the address with a number.
+func appendAddress(dst []byte, number int) []byte {
+	n := uint32(number) * 2654435761
+	return fmt.Appendf(dst, "%d.%d.%d.%d", n>>24, n>>16&255, n>>8&255, n&255)
 }
 
 // replaced matches an alert's time, its id and its addresses.
@@ -57,7 +108,7 @@ func (h *searchHistory) sample(ctx context.Context, home string, messages [][]by
 	}
 	_, settleErr := t.settle(ctx, len(messages))
 	readErr := alerts.Drain(func(line []byte) {
-		h.samples = append(h.samples, cutAroundValues(bytes.Clone(line)))
+		h.samples = append(h.samples, newSearchSample(line))
 		size += len(line)
 	})
 	if err = errors.Join(err, settleErr, readErr, t.close()); err != nil {
@@ -114,16 +165,22 @@ func (h *searchHistory) writeDay(ctx context.Context, day time.Time, count int) 
 	return errors.Join(err, text.Close(), g.Wait(), file.Close())
 }
 
-// writeAlerts writes copies of random samples. Half of them get one of 100 addresses, and the
-// others one of 50,000.
+// writeAlerts writes copies of random samples. Half of them get a common address, and the
+// others a rare one.
 func (h *searchHistory) writeAlerts(ctx context.Context, to io.Writer, day time.Time, count int) error {
 	w, random := bufio.NewWriterSize(to, 64<<10), rand.New(rand.NewPCG(uint64(day.Unix()), 1)) //nolint:gosec // test data
 	var line, address []byte
+	var counts searchCounts
 	for i := 0; i < count && ctx.Err() == nil; i++ {
 		at := day.Add(24 * time.Hour / time.Duration(count) * time.Duration(i))
-		n := uint32(random.IntN([]int{100, 50_000}[i%2])) * 2654435761
-		line, address = line[:0], fmt.Appendf(address[:0], "%d.%d.%d.%d", n>>24, n>>16&255, n>>8&255, n&255)
-		for j, piece := range h.samples[random.IntN(len(h.samples))] {
+		number := random.IntN([]int{commonAddresses, h.addresses}[i%2])
+		line, address = line[:0], appendAddress(address[:0], number)
+		sample := h.samples[random.IntN(len(h.samples))]
+		if number != countedAddress {
+			sample.counts.address = 0
+		}
+		counts.add(sample.counts)
+		for j, piece := range sample.pieces {
 			switch {
 			case j%2 == 0:
 				line = append(line, piece...)
@@ -142,6 +199,9 @@ func (h *searchHistory) writeAlerts(ctx context.Context, to io.Writer, day time.
 			return err
 		}
 	}
+	h.mu.Lock()
+	h.counts.add(counts)
+	h.mu.Unlock()
 	return errors.Join(w.Flush(), ctx.Err())
 }
 

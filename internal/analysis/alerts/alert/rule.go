@@ -93,7 +93,7 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 }
 
 // tagsObject returns Outline.Tags for members that each begin with a comma. groups isn't empty.
-func tagsObject(mitre, groups string) string { return "{" + groups[1:] + mitre + "}" }
+func tagsObject(mitre, groups string) string { return "{" + (mitre + groups)[1:] + "}" }
 
 // maxGroups is the maximum length, in bytes, of a rule's group list in an alert.
 const maxGroups = 1023

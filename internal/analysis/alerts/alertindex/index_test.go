@@ -290,6 +290,7 @@ func TestListing_AroundCountsLocalDays(t *testing.T) {
 // passes parse has room for its columns.
 func FuzzBuild(f *testing.F) {
 	f.Add([]byte(record(1) + "\n\x00\n" + record(2)[:90] + record(3) + `{"timestamp":"0001-01-01T00:00:00Z","agentless":{"host":"h"}}`))
+	f.Add([]byte(`{"timestamp":"2026-05-14T10:00:00Z","rule":{"groups":["a","a",""]},"data":{"user":[{"username":"a"},{"b":1},null]}}`))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		if b := new(Block); b.parse(text, 0) {
 			b.MayHave([]uint64{1})
@@ -307,6 +308,7 @@ func FuzzBuild(f *testing.F) {
 			if source := b.Source(row); !ok || rec.Time != b.Time(row) || rec.Rule != rule || rec.Level != level || rec.Agent != b.Agent(source) || !bytes.Equal(rec.Name, b.Name(source)) {
 				t.Errorf("row %d differs from its line %+v", row, rec)
 			}
+			expectValuesOf(t, b, row, text[b.Offset(row):b.Offset(row+1)])
 		}
 		if b.Offset(b.Rows()) != len(text) {
 			t.Error("the rows end early")

@@ -59,6 +59,8 @@ func (d *drafter) batch(first, count int, padding string) {
 			Received: time.UnixMilli(1.8e12 + int64(n)),
 			Full:     fmt.Sprintf("Failed password for user%d from 10.0.%d.7 port 22%s", n, n%256, padding),
 		}
+		e.Static.Set(event.SrcIP, fmt.Sprintf("10.0.%d.7", n%256))
+		e.Static.Set(event.DstUser, fmt.Sprint("user", n))
 		d.add(&e, &event.Verdict{Rule: loginRule, Description: loginRule.Description, Fired: n}, nil, alert.Alert)
 	}
 }
@@ -214,13 +216,16 @@ func (everywhere) Locate(address string) *event.Place {
 	return &event.Place{Address: address, Country: "PE", Region: "Cusco", Latitude: -13.4, Longitude: -71.8}
 }
 
-// FuzzDraft checks that the draft of any record has the row and the words that parsing it gives.
+// FuzzDraft checks that the draft of any record has the row, words and values that parsing it gives.
 func FuzzDraft(f *testing.F) {
 	for flags := range uint8(32) {
 		f.Add("Oct  1 12:00:00 web sshd: a long line from 192.0.2.1\r\nC:\\new\\users \"x\":1,\"y\":,\n",
 			"(a) 10.0.0.1->c", "a.b", `[1.5,":x",{"k\"":"\u0041\u0001f"}]`, flags)
 		f.Add("\x00\xffa\"\\\u2028b 日本", []string{"(s) u@h->", "192.0.2.9", "/var/log/x"}[flags%3],
 			"sca.check.compliance.cis", ":1.2", flags)
+		f.Add("{CIS: 1.1} extra_args", "x", "win", `[{"eventdata":{"user":"a\\b"}}]`, flags)
+		f.Add("{CIS: 1.1}", "x", []string{"win", "user.id", "audit_name", "win.eventdata.user"}[flags>>2&3], `[{"eventdata":{"user":"a"}}]`, flags)
+		f.Add("", "x", "audit.acct", "C\\\\\x01\xff\"", flags)
 	}
 	f.Fuzz(func(t *testing.T, full, location, name, value string, flags uint8) {
 		own := func(field string) string { return value + " " + field + "word" }
@@ -242,7 +247,8 @@ func FuzzDraft(f *testing.F) {
 		rule := &event.Rule{
 			ID:     7,
 			Level:  int(flags & 8),
-			Groups: own("group"),
+			Groups: own("group") + ",rootcheck,cis_2",
+			Mitre:  []event.Technique{{ID: own("technique")}},
 			Sigma:  &event.SigmaRule{Author: full + " author"},
 		}
 		v := event.Verdict{
@@ -270,6 +276,11 @@ func FuzzDraft(f *testing.F) {
 		if !isEqual && !d.draft.isUnusable {
 			t.Errorf("got %+v of %q for %s", r, d.draft.names, d.text)
 		}
+		var built Reader
+		built.builder.reset(true)
+		built.builder.addRecord(&rec, built.builder.tagsOf(r.tags), 0)
+		built.builder.addLists(d.draft.values[:r.addressEnd], d.draft.values[r.addressEnd:r.accountEnd])
+		expectValuesOf(t, built.finishBlock(new(Extent), len(d.text)), 0, d.text)
 	})
 }
 

@@ -182,11 +182,15 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 		"", "", "level:>=3 or agent:0", "agent:0", "not group:odd", "agent.id:*2 node:a", "data.port:7", "data.port:<7.5", "data.srcip:-2..10", "srcip:10.0.0.0/24",
 		"srcip:10.0.0.128/25", "srcip:fe80::/10", "srcip:2001:db8::/32", "rule.description:10.0.0.0/8", "rule.description:fe80::/10", "full_log:203.0.113.0/24",
 		`"failed password"`, "cmd", "cmd.exe", "10.0.0.1", "жук", `user:c:\temp\*`, "rule.mail:false", "not data.dstuser:*", "agent:WEB-00*",
+		"user:ann", `user:corp\ann`, "user:*@other.example", `user:"doe, *"`, "not user:*", "user:an*", "user:=ANN", `user:"cn=ann,dc=corp,dc=example"`,
 	} {
 		who := admin
 		q := Query{
 			Text: text, Now: time.Now().Add(time.Second).Truncate(time.Second), Rows: 1000, Bars: 50, Groups: 50, Values: 3,
-			Top: []string{"rule", "agent.id", "agent", "level", "node", "srcip", "data.tags", "rule.description"},
+			Top: []string{"rule", "agent.id", "agent", "level", "user", "srcip", "data.tags", "rule.description"},
+		}
+		if i == 2 {
+			q.Top, q.Values = []string{"node", "user"}, 100
 		}
 		if i > 4 {
 			q.Top = nil

@@ -27,6 +27,26 @@ type sample struct {
 	testAlert
 	node   string
 	values map[string][]string // by path
+
+	account sampleAccount // besides data.dstuser
+}
+
+// sampleAccount is one way in which Windows writes an account.
+type sampleAccount struct {
+	fields       object
+	name, domain string
+}
+
+var sampleAccounts = []sampleAccount{
+	{object{"user": `CORP\\Ann`}, "ann", "corp"},
+	{object{"user": `OTHER\ann`}, "ann", "other"},
+	{object{"targetUserName": "ann@corp.example", "targetDomainName": "OTHER"}, "ann", "corp"},
+	{object{"subjectUserName": "ANN", "subjectDomainName": "CORP"}, "ann", "corp"},
+	{object{"subjectUserName": "ann", "subjectDomainName": "other.example", "targetDomainName": "CORP"}, "ann", "other"},
+	{object{"memberName": "CN=Ann,OU=Staff,DC=corp,DC=example"}, "ann", "corp"},
+	{object{"memberName": `CN=Doe\\, Jo,CN=Ann,DC=other,DC=example`}, "doe, jo", "other"},
+	{object{"subjectUserName": "anne(uid=7)"}, "anne", ""},
+	{object{"subjectUserName": "-", "subjectDomainName": "CORP"}, "", ""},
 }
 
 var (
@@ -50,14 +70,22 @@ func raiseSamples(w *world, perFile int) (all []sample) {
 					name: fmt.Sprint("alert", len(all)), age: time.Duration(daysBack)*day + time.Duration(random.IntN(20))*time.Minute,
 					level: random.IntN(16), rule: 100 + random.IntN(4), agent: agent.ID(random.IntN(5)), log: pick(sampleWords) + " " + pick(sampleWords),
 				}
+				account := sampleAccounts[random.IntN(len(sampleAccounts))]
 				data := map[string]any{"port": strconv.Itoa(random.IntN(30)), "tags": []string{pick(sampleWords), pick(sampleWords)}}
 				if random.IntN(3) > 0 {
 					data["srcip"], data["dstuser"] = pick(sampleAddresses), pick(sampleWords)
 				}
+				if random.IntN(2) == 0 {
+					data["win"] = object{"eventdata": account.fields}
+				}
 				text, err := json.Marshal(data)
 				check.Must(w.t, err)
 				a.data = string(text)
-				s, line := sample{a, n.Name, map[string][]string{}}, a.line()
+				s := sample{testAlert: a, node: n.Name, values: map[string][]string{}}
+				if data["win"] != nil {
+					s.account = account
+				}
+				line := strings.Replace(a.line(), `"syslog"`, strconv.Quote(pick(sampleWords)), 1)
 				var parsed any
 				check.Must(w.t, json.Unmarshal([]byte(line), &parsed))
 				flatten(s.values, "", parsed)
@@ -117,9 +145,9 @@ func drawQuery(t *rapid.T, depth int) testQuery {
 	where := func(text, field string, passes func(string) bool) testQuery {
 		return testQuery{text, func(s *sample) bool { return s.any(field, passes) }}
 	}
-	switch rapid.IntRange(0, 9).Draw(t, "condition") {
+	switch rapid.IntRange(0, 11).Draw(t, "condition") {
 	case 0:
-		field := rapid.SampledFrom([]string{"data.dstuser", "data.tags"}).Draw(t, "field")
+		field := rapid.SampledFrom([]string{"data.dstuser", "data.tags", "rule.groups"}).Draw(t, "field")
 		return where(alertquery.Term(field, word), field, func(v string) bool { return v == word })
 	case 1:
 		field := rapid.SampledFrom([]string{"data.port", "rule.level", "agent.id"}).Draw(t, "field")
@@ -127,6 +155,8 @@ func drawQuery(t *rapid.T, depth int) testQuery {
 	case 2:
 		network := netip.MustParsePrefix(rapid.SampledFrom(sampleNetworks).Draw(t, "network"))
 		return where("data.srcip:"+network.String(), "data.srcip", func(v string) bool { a, _ := netip.ParseAddr(v); return network.Contains(a.Unmap()) })
+	case 4, 5:
+		return drawAccount(t)
 	case 3:
 		return rapid.SampledFrom([]testQuery{
 			{fmt.Sprint("rule:", 100+n%5), func(s *sample) bool { return s.rule == 100+n%5 }},
@@ -141,13 +171,25 @@ func drawQuery(t *rapid.T, depth int) testQuery {
 	return drawText(t, []rune(word), where)
 }
 
+func drawAccount(t *rapid.T) testQuery {
+	name := rapid.SampledFrom([]string{"ann", "anne", "doe, jo"}).Draw(t, "name")
+	domain := rapid.SampledFrom([]string{"", "corp", "other"}).Draw(t, "domain")
+	text := name
+	if domain != "" {
+		text = rapid.SampledFrom([]string{domain + `\` + name, name + "@" + domain + ".example"}).Draw(t, "spelling")
+	}
+	return testQuery{alertquery.Term("user", strings.ToUpper(text)), func(s *sample) bool {
+		return s.account.name == name && (domain == "" || s.account.domain == domain)
+	}}
+}
+
 // drawText returns a condition on any part of a word, with or without wildcards.
 func drawText(t *rapid.T, word []rune, where func(text, field string, passes func(string) bool) testQuery) testQuery {
 	if rapid.Bool().Draw(t, "part") {
 		start := rapid.IntRange(0, len(word)-1).Draw(t, "start")
 		word = word[start:rapid.IntRange(start+1, len(word)).Draw(t, "end")]
 	}
-	field := rapid.SampledFrom([]string{"", "", "full_log", "data.dstuser", "data.tags"}).Draw(t, "field")
+	field := rapid.SampledFrom([]string{"", "", "full_log", "data.dstuser", "data.tags", "rule.groups"}).Draw(t, "field")
 	const letters = `a-zA-Z0-9\p{Cyrillic}`
 	isLetter := regexp.MustCompile(`[` + letters + `]`).MatchString
 	edge := func(anchor string, r rune) (wildcard, pattern string) {
