@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/advice"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/platform/distinct"
 )
 
 // alertPage is the data of alert.html.
@@ -92,9 +93,25 @@ func alertValues(line string) map[string][]string {
 
 // valuesOf returns the values of a field, which may have a short name such as "srcip".
 func valuesOf(values map[string][]string, field string) (found []string) {
+	if field == alertquery.User {
+		return accountsOf(values)
+	}
 	paths, _ := alertquery.Paths(field) // callers name only valid fields
 	for _, path := range paths {
 		found = append(found, values[path]...)
+	}
+	return found
+}
+
+// accountsOf returns an alert's accounts as it spells them, each once.
+func accountsOf(values map[string][]string) (found []string) {
+	for _, field := range alertquery.AccountFields {
+		for _, text := range values[field.Path] {
+			v, _ := alertquery.ValueAt([]byte(field.Path), []byte(text)) // these fields are indexed
+			if len(v.AppendAccount(nil)) > 0 {
+				found = distinct.Append(found, text)
+			}
+		}
 	}
 	return found
 }

@@ -189,7 +189,7 @@ func TestSplitGroups(t *testing.T) {
 		",a,,pci_dss_1,b":       `,"groups":["a","b"],"pci_dss":["1"]`,
 		"tsc_1,cis_csc_5,tsc_2": `,"groups":[],"tsc":["1","2"],"cis":["csc_5"]`,
 	} {
-		if got := string(appendGroups(nil, splitGroups(text).render(), new(event.Event), false)); got != want {
+		if got := string(appendGroups(nil, splitGroups(text).render(), nil, false)); got != want {
 			t.Errorf("%s: %s, want %s", text, got, want)
 		}
 	}
@@ -204,7 +204,7 @@ func TestAppendGroups_Rootcheck(t *testing.T) {
 		"{level: 0} {groups: none}":                       own,
 		"{x {CIS: 1}":                                     own + `,"cis":["1"]`,
 	} {
-		if got := string(appendGroups(nil, groups, &event.Event{Full: full}, true)); got != want {
+		if got := string(appendGroups(nil, groups, appendBenchmarks(nil, full), true)); got != want {
 			t.Errorf("%s: %s, want %s", full, got, want)
 		}
 	}

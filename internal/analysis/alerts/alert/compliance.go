@@ -19,19 +19,32 @@ const complianceField = "sca.check.compliance."
 // equal keys.
 var ruleMembers = []string{"level", "description", "id", "mitre", "cve", "info", "frequency", "firedtimes", "mail", "groups"}
 
+// appendTags appends an alert's groups and compliance standards, and sets o.Tags.
+func (t *ruleText) appendTags(dst []byte, e *event.Event, o *Outline) []byte {
+	var few [16]event.DynamicField
+	standards := appendStandards(few[:0], e.Dynamic)
+	if t.rootcheck {
+		e.BuildText()
+		standards = appendBenchmarks(standards, e.Full)
+	}
+	if len(standards) == 0 {
+		o.Tags = t.tags
+		return append(dst, t.groupsText...)
+	}
+	start := len(dst)
+	dst = appendGroups(dst, t.groups, standards, t.rootcheck)
+	o.Tags = tagsObject(t.mitre, string(dst[start:]))
+	o.HasOwnTags = true
+	return dst
+}
+
 // appendGroups appends the arrays that an alert derives from its rule's groups, and one
 // array for each compliance standard that the event lists.
 //
 // If both the rule and the event list a standard, it still gets one array: an SCA check
 // adds to the rule's requirements, and a rootcheck finding replaces them. (Wazuh writes the
 // key twice, and JSON readers then take the last one or fail.)
-func appendGroups(dst []byte, groups []groupArray, e *event.Event, isRootcheck bool) []byte {
-	var few [16]event.DynamicField
-	standards := appendStandards(few[:0], e.Dynamic)
-	if isRootcheck {
-		e.BuildText()
-		standards = appendBenchmarks(standards, e.Full)
-	}
+func appendGroups(dst []byte, groups []groupArray, standards []event.DynamicField, isRootcheck bool) []byte {
 	for _, group := range groups {
 		i := indexFold(standards, group.name)
 		if i >= 0 && isRootcheck {

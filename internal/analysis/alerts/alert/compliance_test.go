@@ -27,7 +27,7 @@ func TestAppendGroups_Compliance(t *testing.T) {
 			for i, standard := range test.standards {
 				fields[i] = event.DynamicField{Name: complianceField + standard[0], Value: standard[1]}
 			}
-			if got := string(appendGroups(nil, groups, &event.Event{Dynamic: fields}, false)); got != test.want {
+			if got := string(appendGroups(nil, groups, appendStandards(nil, fields), false)); got != test.want {
 				t.Errorf("got  %s\nwant %s", got, test.want)
 			}
 		})

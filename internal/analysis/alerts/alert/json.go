@@ -155,13 +155,7 @@ func (r *Renderer) appendRule(dst []byte, e *event.Event, v *event.Verdict, form
 		o.skip(dst)
 	}
 	dst = append(dst, t.isMail...)
-	groups := len(dst)
-	dst = appendGroups(dst, t.groups, e, t.rootcheck)
-	o.Tags = t.tags
-	o.HasOwnTags = string(dst[groups:]) != t.groupsText
-	if o.HasOwnTags {
-		o.Tags = tagsObject(t.mitre, string(dst[groups:]))
-	}
+	dst = t.appendTags(dst, e, o)
 	if form == Logtest && v.Rule.Level == 0 {
 		dst = append(dst, `,"level":0`...)
 	}

@@ -78,7 +78,7 @@ func (r *Renderer) newRuleText(rule *event.Rule) *ruleText {
 	groups := splitGroups(rule.Groups)
 	t.groups = groups.render()
 	t.rootcheck = slices.Contains(groups.values["groups"], "rootcheck")
-	t.groupsText = string(appendGroups(nil, t.groups, new(event.Event), false))
+	t.groupsText = string(appendGroups(nil, t.groups, nil, false))
 	t.tags = tagsObject(t.mitre, t.groupsText)
 
 	t.logHead = []byte(": - ")

@@ -8,6 +8,7 @@ import (
 	"math/bits"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/dictionary"
 )
 
 // Build returns the table of the block whose text r has read last, and sets the times of its
@@ -33,7 +34,7 @@ func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 		b.lists.reset()
 		if isRecord := b.record.Read(&b.walker, line, visit); isRecord {
 			b.lists.leaveOutEcho(line)
-			tags, _ := b.tags.add(b.lists.of[alertquery.Tags])
+			tags, _ := b.tags.Add(b.lists.of[alertquery.Tags])
 			b.addRecord(&b.record, tags, offset)
 			b.addLists(b.lists.of[alertquery.Addresses], b.lists.of[alertquery.Accounts])
 		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && !b.endsDamaged() { // a run of damaged lines is one row
@@ -68,14 +69,14 @@ type builder struct {
 	oldest, newest              int64
 
 	kinds   map[kindKey]uint64
-	sources dictionary // of IDs with names
+	sources dictionary.Dictionary // of IDs with names
 	words   hashSet
 	values  hashSet // those whose words are known; most values repeat
 
 	hasValues bool
 	columns   [alertquery.Columns]valuesWriter
-	tags      dictionary     // of lists
-	notedTags map[string]int // the numbers in tags, by alert.Outline.Tags
+	tags      dictionary.Dictionary // of lists
+	notedTags map[string]int        // the numbers in tags, by alert.Outline.Tags
 
 	record Record
 	lists  lists
@@ -96,8 +97,8 @@ func (b *builder) reset(hasValues bool) {
 	}
 	clear(b.kinds)
 	clear(b.notedTags)
-	b.sources.reset()
-	b.tags.reset()
+	b.sources.Reset()
+	b.tags.Reset()
 	b.words.reset()
 	b.values.reset()
 	b.hasValues = hasValues
@@ -131,7 +132,7 @@ func (b *builder) kindOf(rec *Record, tags int) uint64 {
 	if !ok {
 		kind = uint64(len(b.rule))
 		b.kinds[key], b.rule, b.level = kind, append(b.rule, uint64(rec.Rule-Absent)), append(b.level, uint64(rec.Level-Absent))
-		b.columns[alertquery.Tags].add(b.tags.at(tags))
+		b.columns[alertquery.Tags].add(b.tags.At(tags))
 	}
 	return kind
 }
@@ -142,7 +143,7 @@ func (b *builder) tagsOf(object string) int {
 	if !ok {
 		b.lists.reset()
 		b.lists.addJSON(rulePath, []byte(object))
-		tags, _ = b.tags.add(b.lists.of[alertquery.Tags])
+		tags, _ = b.tags.Add(b.lists.of[alertquery.Tags])
 		b.notedTags[object] = tags
 	}
 	return tags
@@ -152,7 +153,7 @@ var rulePath = []byte("rule")
 
 func (b *builder) sourceOf(rec *Record) uint64 {
 	b.key = append(binary.LittleEndian.AppendUint32(b.key[:0], uint32(rec.Agent)), rec.Name...)
-	number, isNew := b.sources.add(b.key)
+	number, isNew := b.sources.Add(b.key)
 	if isNew {
 		b.names = append(b.names, rec.Name...)
 		b.agent, b.nameEnd = append(b.agent, uint64(rec.Agent)), append(b.nameEnd, uint64(len(b.names)))

@@ -78,8 +78,12 @@ func (all *lists) add(path, text []byte) {
 // addJSON is like add for the rendered JSON of a member, which may be a list or an object.
 func (all *lists) addJSON(path, json []byte) {
 	if len(json) > 0 && json[0] == '"' {
-		all.buffer, _ = jsontext.Unescape(all.buffer[:0], json[1:len(json)-1]) // the renderer's escapes are valid
-		all.add(path, all.buffer)
+		text := json[1 : len(json)-1]
+		if bytes.IndexByte(text, '\\') >= 0 {
+			all.buffer, _ = jsontext.Unescape(all.buffer[:0], text) // the renderer's escapes are valid
+			text = all.buffer
+		}
+		all.add(path, text)
 		return
 	}
 	all.buffer = append(all.buffer[:0], '{')

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/dayfile"
+	"testudo/internal/installation/diskreserve"
 )
 
 // This file replaces the indexes that lack the values, such as those of Testudo 0.4. The old index
@@ -32,13 +33,16 @@ func (x *Indexer) rebuildOutdated(ctx context.Context) (isDone bool) {
 			return false
 		}
 		err := x.rebuild(ctx, s)
-		if err != nil && ctx.Err() == nil {
-			s.rebuildAt = time.Now().Add(rebuildRetry)
+		if err == nil || ctx.Err() != nil {
+			continue
+		}
+		s.rebuildAt = time.Now().Add(rebuildRetry)
+		if !errors.Is(err, diskreserve.ErrReached) { // the node reports its full disk
 			x.Log.Warn("Can't rebuild an outdated search index, so some searches stay slow; retrying in an hour.",
 				slog.String("file", s.dir.StoredName(s.id)), slog.Any("err", err))
 		}
 	}
-	return true
+	return ctx.Err() == nil
 }
 
 // filesToCheck returns the files whose index may be outdated, in the order of rebuildOutdated.

@@ -3,7 +3,7 @@ package alertindex
 import (
 	"encoding/binary"
 	"math"
-	"net/netip"
+	"strconv"
 
 	"testudo/internal/analysis/alerts/alertquery"
 )
@@ -134,12 +134,34 @@ func (v *Values) decodeText(in *decoder, form int) []byte {
 		in.hasFailed = in.hasFailed || size > maxList
 		return in.bytes(size)
 	case formIPv4:
-		address, _ := netip.AddrFromSlice(in.bytes(4)) // in notes a failure
 		start := len(v.text)
-		v.text = address.AppendTo(v.text)
+		v.text = appendIPv4(v.text, in.bytes(4))
 		return v.text[start:]
 	}
 	return nil
+}
+
+// octets has the digits of each byte with a dot, and their size.
+var octets = func() (table [256]struct {
+	text [4]byte
+	size int
+}) {
+	for n := range table {
+		table[n].size = copy(table[n].text[:], strconv.Itoa(n)+".")
+	}
+	return table
+}()
+
+// appendIPv4 appends the text of an address, several times as fast as netip.
+func appendIPv4(dst, address []byte) []byte {
+	if len(address) == 0 {
+		return dst
+	}
+	for _, b := range address {
+		o := &octets[b]
+		dst = append(dst, o.text[0], o.text[1], o.text[2], o.text[3])[:len(dst)+o.size]
+	}
+	return dst[:len(dst)-1]
 }
 
 // decoder reads stored values. A read beyond their end returns the zero value, and sets hasFailed.

@@ -114,7 +114,7 @@ func FuzzParseIPv4(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		got, ok := parseIPv4([]byte(text))
 		want, _ := netip.ParseAddr(text)
-		if ok != want.Is4() || ok && netip.AddrFrom4(got).String() != text {
+		if ok != want.Is4() || ok && string(appendIPv4(nil, got[:])) != text {
 			t.Errorf("%q gives %v, %v", text, got, ok)
 		}
 	})

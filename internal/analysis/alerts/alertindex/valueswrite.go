@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/dictionary"
 )
 
 // The values of a block are a version byte, and then the size and the bytes of each
@@ -29,28 +30,27 @@ const (
 	formRepeated        // the number counts the column's values of the other forms
 )
 
-// valuesWriter writes one column. Call reset first.
+// valuesWriter writes one column.
 type valuesWriter struct {
 	out          []byte
-	lists, items dictionary
+	lists, items dictionary.Dictionary
 }
 
 func (w *valuesWriter) reset() {
 	w.out = w.out[:0]
-	w.lists.reset()
-	w.items.reset()
+	w.lists.Reset()
+	w.items.Reset()
 }
 
 // add adds the list of the next row or kind.
 func (w *valuesWriter) add(l list) {
-	isFull := len(w.lists.text)+len(l) > maxDictionary
 	switch {
 	case len(l) == 0:
 		w.out = append(w.out, emptyList+1)
-	case l.isUnknown(), isFull && !w.lists.has(l):
+	case l.isUnknown(), !w.hasRoomFor(l):
 		w.out = append(w.out, Unknown+1)
 	default:
-		number, isNew := w.lists.add(l)
+		number, isNew := w.lists.Add(l)
 		if isNew {
 			w.addNew(l)
 		} else {
@@ -59,11 +59,19 @@ func (w *valuesWriter) add(l list) {
 	}
 }
 
+func (w *valuesWriter) hasRoomFor(l list) bool {
+	if w.lists.Bytes()+len(l) <= maxDictionary {
+		return true
+	}
+	_, isKnown := w.lists.Find(l)
+	return isKnown
+}
+
 func (w *valuesWriter) addNew(l list) {
 	w.out = append(w.out, newList)
 	for len(l) > 0 {
 		v, size := l.first()
-		number, isNew := w.items.add(l[:size])
+		number, isNew := w.items.Add(l[:size])
 		l = l[size:]
 		if isNew {
 			w.addValue(v, len(l) == 0)

@@ -121,6 +121,19 @@ func FuzzAccount(f *testing.F) {
 	})
 }
 
+func TestFields_AreFoundFromEveryObjectAboveThem(t *testing.T) {
+	for i, f := range indexedFields {
+		if v, ok := ValueAt([]byte(f.path), nil); !ok || v.Field != Field(i) || v.IsBelow {
+			t.Errorf("%s gives %+v", f.path, v)
+		}
+		for path := f.path; strings.Contains(path, "."); path = path[:strings.LastIndexByte(path, '.')] {
+			if !MayBeIndexed([]byte(path)) {
+				t.Errorf("%s doesn't lead to %s", path, f.path)
+			}
+		}
+	}
+}
+
 func TestFields_KeepTheirNumbers(t *testing.T) {
 	var list strings.Builder
 	for _, f := range indexedFields {

@@ -1,9 +1,6 @@
 package alertquery
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // This file lists the fields whose values an index holds (docs/internals/search.md#values).
 
@@ -83,33 +80,42 @@ type Value struct {
 	Text    []byte
 }
 
-// keyAt is the offset of the first byte after "data." or "rule.".
-const keyAt = len("data.")
+// candidate is a field that a path may name.
+type candidate struct {
+	path  string
+	field Field
+}
 
-// fieldsByKey lists the fields by the byte of their path at keyAt, the longest first. Indexing looks
-// up every path of an alert, and most meet an empty list here.
-var fieldsByKey = func() (table [256][]Field) {
-	for i, f := range indexedFields {
-		key := f.path[keyAt]
-		table[key] = append(table[key], Field(i))
+// keyOf returns a hash of the start of a path: its first byte, and the two after "data." or "rule.".
+// Every indexed field has these bytes, and so has every object below "data" that leads to one.
+func keyOf(path string) byte {
+	if len(path) < len("data.xy") {
+		return 0
 	}
-	for _, fields := range table {
-		slices.SortStableFunc(fields, func(a, b Field) int { return len(b.Path()) - len(a.Path()) })
+	return path[0] + 7*path[5] + 31*path[6]
+}
+
+// candidates lists the fields by keyOf their path, the longest first. Indexing looks up every path of
+// an alert, and most meet an empty list here.
+var candidates = func() (table [256][]candidate) {
+	for i, f := range indexedFields {
+		key := keyOf(f.path)
+		table[key] = append(table[key], candidate{f.path, Field(i)})
+	}
+	for _, list := range table {
+		slices.SortStableFunc(list, func(a, b candidate) int { return len(b.path) - len(a.path) })
 	}
 	return table
 }()
 
 // ValueAt returns what an index holds of the value at a path, or false if it holds nothing.
 func ValueAt(path, text []byte) (Value, bool) {
-	if len(path) <= keyAt {
-		return Value{}, false
-	}
-	for _, f := range fieldsByKey[path[keyAt]] {
-		if string(path) == f.Path() {
-			return Value{Field: f, Text: text}, true
+	for _, c := range candidates[keyOf(view(path))] {
+		if string(path) == c.path {
+			return Value{Field: c.field, Text: text}, true
 		}
-		if isBelow(view(path), f.Path()) {
-			return Value{Field: f, IsBelow: true}, true
+		if isBelow(view(path), c.path) {
+			return Value{Field: c.field, IsBelow: true}, true
 		}
 	}
 	return Value{}, false
@@ -118,11 +124,8 @@ func ValueAt(path, text []byte) (Value, bool) {
 // MayBeIndexed reports whether a member of "data" with this path can hold an indexed value. A list
 // of objects can have one further down.
 func MayBeIndexed(path []byte) bool {
-	if len(path) <= keyAt {
-		return false
-	}
-	return slices.ContainsFunc(fieldsByKey[path[keyAt]], func(f Field) bool {
-		return strings.HasPrefix(view(path), f.Path()) || isBelow(f.Path(), view(path))
+	return slices.ContainsFunc(candidates[keyOf(view(path))], func(c candidate) bool {
+		return string(path) == c.path || isBelow(view(path), c.path) || isBelow(c.path, view(path))
 	})
 }
 

@@ -53,8 +53,8 @@ func TestTop_MemoryIsBounded(t *testing.T) {
 		c.add(&scanner{}, nil)
 	}
 	top, _ := mergeTop("data.url", 1, []nodeTop{c.report(1, nil)})
-	if len(c.values) > maxCounted || top.Values[0] != (Value{Value: "frequent", Count: 3 * maxCounted}) || top.Uncertain == 0 {
-		t.Errorf("%d values are kept, and the result is %+v", len(c.values), top)
+	if c.values.Len() > maxCounted || top.Values[0] != (Value{Value: "frequent", Count: 3 * maxCounted}) || top.Uncertain == 0 {
+		t.Errorf("%d values are kept, and the result is %+v", c.values.Len(), top)
 	}
 }
 

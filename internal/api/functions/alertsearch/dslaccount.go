@@ -151,7 +151,7 @@ func (s *indexerSearch) accountValues() (script, present object) {
 	t := translator{fields: s.types, notes: &s.notes}
 	fields, mixed := []string{}, []string{}
 	for _, f := range alertquery.AccountFields {
-		if len(s.types[f.Path]) > 0 && !s.types.is(f.Path, "object") && t.isWhole(f.Path) {
+		if len(s.types[f.Path]) > 0 && t.isWhole(f.Path) {
 			fields = append(fields, f.Path)
 		}
 		if f.IsMixed {

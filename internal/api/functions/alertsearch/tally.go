@@ -169,7 +169,7 @@ func (t *tally) weight() int {
 	defer t.mu.Unlock()
 	n := len(t.hits) + len(t.groups.groups) + t.groups.spans/4
 	for _, top := range t.tops {
-		n += len(top.values) + top.bytes/128
+		n += top.values.Len() + top.values.Bytes()/128
 	}
 	return n
 }

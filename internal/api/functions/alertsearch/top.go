@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/dictionary"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/setdiff"
 )
@@ -42,8 +43,9 @@ type topCounter struct {
 	covers         []bool // see alertquery.ColumnOf
 	countsAccounts bool
 
-	values  map[string]*counted
-	bytes   int
+	values  dictionary.Dictionary
+	spare   dictionary.Dictionary // empty; forget reuses its memory
+	counts  []counted             // by the number in values
 	missing int
 	lost    int // upper bound of the count that a value has lost to forget
 	lists   int // numbers the lists of values, so that each alert counts a value once
@@ -52,13 +54,17 @@ type topCounter struct {
 
 type counted struct {
 	count, lastList int
-	label           string // label of an agent.id
-	latest          *hit   // latest alert of a rule.id
+	*detail         // nil except for agent.id and rule.id
+}
+
+type detail struct {
+	label  string // label of an agent.id
+	latest *hit   // latest alert of a rule.id
 }
 
 func newTopCounter(name string) *topCounter {
 	paths, _ := topPaths(name) // the request is valid
-	c := &topCounter{paths: paths, objects: paths, countsAccounts: name == alertquery.User, values: map[string]*counted{}}
+	c := &topCounter{paths: paths, objects: paths, countsAccounts: name == alertquery.User}
 	c.column, c.covers = alertquery.ColumnOf(paths)
 	if c.countsAccounts {
 		c.objects = alertquery.AccountObjects
@@ -77,14 +83,13 @@ func appendValue(dst, value []byte) []byte {
 	return fmt.Appendf(dst, "%s [%016x]", logging.Shorten(value, MaxText), setdiff.Hash(value))
 }
 
+// entry returns the count of a value, which is valid until the next call.
 func (c *topCounter) entry(value []byte) *counted {
-	v := c.values[string(value)]
-	if v == nil {
-		v = &counted{lastList: -1}
-		c.values[string(value)] = v
-		c.bytes += len(value)
+	number, isNew := c.values.Add(value)
+	if isNew {
+		c.counts = append(c.counts, counted{})
 	}
-	return v
+	return &c.counts[number]
 }
 
 // add counts the values of a block's matches.
@@ -104,8 +109,8 @@ func (c *topCounter) add(s *scanner, found *blockValues) {
 			}
 			v := c.entry(text)
 			v.count += n
-			if field == alertquery.RuleID && (v.latest == nil || s.block.Time(row) > v.latest.time) {
-				v.latest = new(s.hit(row))
+			if field == alertquery.RuleID && (v.detail == nil || s.block.Time(row) > v.latest.time) {
+				v.detail = &detail{latest: new(s.hit(row))}
 			}
 		})
 	default:
@@ -113,9 +118,14 @@ func (c *topCounter) add(s *scanner, found *blockValues) {
 			name := s.block.Name(source)
 			switch {
 			case field == alertquery.AgentID:
-				v := c.entry([]byte(s.block.Agent(source).String()))
+				id := s.block.Agent(source)
+				s.digits = append(s.digits[:0], id.String()...)
+				v := c.entry(s.digits)
 				v.count += n
-				if id := s.block.Agent(source); v.label == "" || id == agent.Manager {
+				if v.detail == nil {
+					v.detail = new(detail)
+				}
+				if v.label == "" || id == agent.Manager {
 					v.label = mergeLabels(id.String(), v.label, logging.Shorten(name, maxDescription))
 				}
 			case len(name) == 0:
@@ -126,7 +136,7 @@ func (c *topCounter) add(s *scanner, found *blockValues) {
 			}
 		})
 	}
-	if len(c.values) > maxCounted || c.bytes > maxCountedBytes {
+	if c.values.Len() > maxCounted || c.values.Bytes() > maxCountedBytes {
 		c.forget()
 	}
 }
@@ -171,20 +181,26 @@ func (c *topCounter) addLists(found *blockValues) {
 	}
 }
 
+// forget drops the rarer half of the values.
 func (c *topCounter) forget() {
-	counts := make([]int, 0, len(c.values))
-	for _, v := range c.values {
-		counts = append(counts, v.count)
+	sorted := make([]int, len(c.counts))
+	for i, v := range c.counts {
+		sorted[i] = v.count
 	}
-	slices.Sort(counts)
-	median := counts[len(counts)/2]
-	left := len(counts) / 2
-	for value, v := range c.values {
-		if v.count <= median && len(c.values) > left {
-			delete(c.values, value)
-			c.bytes -= len(value)
+	slices.Sort(sorted)
+	median := sorted[len(sorted)/2]
+	excess := len(sorted) - len(sorted)/2
+	values, counts := c.values, c.counts
+	c.values, c.counts = c.spare, c.counts[:0]
+	for number, v := range counts {
+		if v.count <= median && excess > 0 {
+			excess--
+			continue
 		}
+		*c.entry(values.At(number)) = v
 	}
+	values.Reset()
+	c.spare = values
 	c.lost += median
 }
 
@@ -214,12 +230,12 @@ func (c *topCounter) mostFrequent(n int) []Value {
 		first = first[:min(len(first), n)]
 	}
 	var last Value // of the first n so far; its count is 0 until there are enough
-	for text, v := range c.values {
-		value := Value{Value: text, Count: v.count}
-		if v.count < last.Count || v.count == last.Count && text > last.Value {
+	for number, v := range c.counts {
+		text := c.values.At(number)
+		if v.count < last.Count || v.count == last.Count && string(text) > last.Value {
 			continue
 		}
-		first = append(first, value)
+		first = append(first, Value{Value: string(text), Count: v.count})
 		if len(first) == 2*n {
 			cut()
 			last = first[n-1]
@@ -246,8 +262,12 @@ func (c *topCounter) report(limit int, wanted []string) nodeTop {
 			continue
 		}
 		out := nodeValue{Value: v}
-		if known := c.values[v.Value]; known != nil {
-			out.Count = known.count
+		var known counted
+		if number, ok := c.values.Find([]byte(v.Value)); ok {
+			known = c.counts[number]
+		}
+		out.Count = known.count
+		if known.detail != nil {
 			out.Label = known.label
 			if known.latest != nil && (i < limit || slices.Contains(wanted, v.Value)) {
 				out.example = new(known.latest.row())
