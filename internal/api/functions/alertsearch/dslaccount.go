@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/platform/sorted"
 )
 
 // This file repeats the spellings of alertquery's accounts for the indexer: as regular expressions for
@@ -18,19 +19,23 @@ const (
 
 // account translates a condition for alertquery.HasAccount.
 func (t *translator) account(e *alertquery.Expr) object {
+	fields := t.accountFields()
+	return t.guards.anyField(sorted.Keys(fields), func(path string) object { return t.accountIn(e, fields[path]) })
+}
+
+// accountFields returns the fields of "user" that the indexer has, by path. It would compile a
+// pattern even for a field that it lacks.
+func (t *translator) accountFields() map[string]alertquery.AccountField {
 	fields := map[string]alertquery.AccountField{}
-	paths := make([]string, len(alertquery.AccountFields))
-	for i, f := range alertquery.AccountFields {
-		fields[f.Path] = f
-		paths[i] = f.Path
+	for _, f := range alertquery.AccountFields {
+		if t.hasKeywords(f.Path) {
+			fields[f.Path] = f
+		}
 	}
-	return t.guards.anyField(paths, func(path string) object { return t.accountIn(e, fields[path]) })
+	return fields
 }
 
 func (t *translator) accountIn(e *alertquery.Expr, f alertquery.AccountField) object {
-	if !t.isWhole(f.Path) {
-		return anyOf()
-	}
 	like := func(field, pattern string) object {
 		if clause := matching(field, pattern); clause != nil {
 			return clause
@@ -38,7 +43,7 @@ func (t *translator) accountIn(e *alertquery.Expr, f alertquery.AccountField) ob
 		return t.refuse(e, field, "keyword")
 	}
 	clause := like(f.Path, accountPattern(e))
-	if e.Domain != nil && f.DomainPath != "" && t.isWhole(f.DomainPath) {
+	if e.Domain != nil && t.hasKeywords(f.DomainPath) {
 		inOtherField := allOf(like(f.Path, joinParts(e.Name, `[^\\@]*`, wildcardPattern)), like(f.DomainPath, domainPattern(e.Domain, `\.`)))
 		clause = anyOf(clause, inOtherField)
 	}
@@ -51,29 +56,34 @@ func (t *translator) accountIn(e *alertquery.Expr, f alertquery.AccountField) ob
 	return clause
 }
 
-// isWhole reports whether the indexer has a field's values as whole texts. If it has them in
-// another form, isWhole says so in the answer.
-func (t *translator) isWhole(field string) bool {
-	isWhole := !t.fields.isNested(field)
+// hasKeywords reports whether the indexer has values of a field as whole texts. If it has some in
+// another form, the result is false, and the answer gets a note.
+func (t *translator) hasKeywords(field string) bool {
 	for kind := range t.fields[field] {
-		isWhole = isWhole && (kind == "keyword" || kind == "object")
+		if kind != "keyword" && kind != "object" || t.fields.isNested(field) {
+			t.notes.report("In the indexer, “user” leaves out %s, because of the field’s type.", field)
+			return false
+		}
 	}
-	if !isWhole {
-		t.notes.report("In the indexer, “user” leaves out %s, because of the field’s type.", field)
-	}
-	return isWhole
+	return t.fields.is(field, "keyword")
 }
 
+// placeholderPattern matches the empty value with "?", because the indexer's "()" matches nothing.
 var placeholderPattern = func() string {
-	patterns := make([]string, len(alertquery.Placeholders))
-	for i, text := range alertquery.Placeholders {
-		patterns[i] = "(" + wildcardPattern([]string{text}) + ")"
+	var patterns []string
+	for _, text := range alertquery.Placeholders {
+		if text != "" {
+			patterns = append(patterns, wildcardPattern([]string{text}))
+		}
 	}
-	return domainPrefix + "(" + strings.Join(patterns, "|") + ")"
+	return "(" + domainPrefix + "(" + strings.Join(patterns, "|") + "))?"
 }()
 
 // accountPattern matches the values that name the account of e by themselves.
 func accountPattern(e *alertquery.Expr) string {
+	if strings.Join(e.Parts, "") == "" {
+		return ".*"
+	}
 	name := joinParts(e.Name, `[^\\@]*`, wildcardPattern)
 	escaped := firstComponent + joinParts(e.Name, `([^,\\]|\\+.)*`, distinguishedPattern)
 	spellings := []string{domainPrefix + name + `(\@[^\\]*)?`, escaped + `(\,.*)?`}
@@ -118,12 +128,13 @@ func domainPattern(parts []string, dot string) string {
 }
 
 // accountsScript returns the different names of a document's accounts, as alertquery.Value.AppendAccount does.
+// params.fields says for each field whether it is mixed.
 const accountsScript = `Set all = new HashSet();
-for (String field : params.fields) {
+for (String field : params.fields.keySet()) {
   if (!doc.containsKey(field)) continue;
   for (def value : doc[field]) {
     String text = value.toString().toLowerCase(Locale.ROOT);
-    if (params.mixed.contains(field) && (!text.contains('@') || text.contains('/'))) continue;
+    if (params.fields[field] && (!text.contains('@') || text.contains('/'))) continue;
     while (text.contains('\\\\')) text = text.replace('\\\\', '\\');
     String name = text;
     if (name.indexOf('(uid=') > 0 && name.endsWith(')')) name = name.substring(0, name.indexOf('(uid='));
@@ -149,16 +160,11 @@ return all;`
 // that have one.
 func (s *indexerSearch) accountValues() (script, present object) {
 	t := translator{fields: s.types, notes: &s.notes}
-	fields, mixed := []string{}, []string{}
-	for _, f := range alertquery.AccountFields {
-		if len(s.types[f.Path]) > 0 && t.isWhole(f.Path) {
-			fields = append(fields, f.Path)
-		}
-		if f.IsMixed {
-			mixed = append(mixed, f.Path)
-		}
+	isMixed := map[string]bool{}
+	for path, f := range t.accountFields() {
+		isMixed[path] = f.IsMixed
 	}
-	params := object{"fields": fields, "mixed": mixed, "escapable": alertquery.Escapable, "placeholders": alertquery.Placeholders}
+	params := object{"fields": isMixed, "escapable": alertquery.Escapable, "placeholders": alertquery.Placeholders}
 	anyAccount, _ := alertquery.Parse(alertquery.User + ":*") // it is valid
 	return object{"source": accountsScript, "params": params}, t.account(anyAccount)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"compress/gzip"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -182,15 +183,11 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 		"", "", "level:>=3 or agent:0", "agent:0", "not group:odd", "agent.id:*2 node:a", "data.port:7", "data.port:<7.5", "data.srcip:-2..10", "srcip:10.0.0.0/24",
 		"srcip:10.0.0.128/25", "srcip:fe80::/10", "srcip:2001:db8::/32", "rule.description:10.0.0.0/8", "rule.description:fe80::/10", "full_log:203.0.113.0/24",
 		`"failed password"`, "cmd", "cmd.exe", "10.0.0.1", "жук", `user:c:\temp\*`, "rule.mail:false", "not data.dstuser:*", "agent:WEB-00*",
-		"user:ann", `user:corp\ann`, "user:*@other.example", `user:"doe, *"`, "not user:*", "user:an*", "user:=ANN", `user:"cn=ann,dc=corp,dc=example"`,
 	} {
 		who := admin
 		q := Query{
 			Text: text, Now: time.Now().Add(time.Second).Truncate(time.Second), Rows: 1000, Bars: 50, Groups: 50, Values: 3,
-			Top: []string{"rule", "agent.id", "agent", "level", "user", "srcip", "data.tags", "rule.description"},
-		}
-		if i == 2 {
-			q.Top, q.Values = []string{"node", "user"}, 100
+			Top: []string{"rule", "agent.id", "agent", "level", "node", "srcip", "data.tags", "rule.description"},
 		}
 		if i > 4 {
 			q.Top = nil
@@ -212,6 +209,38 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 		wantGaps(t, w.ask(admin, Query{Text: text, Since: "24h", Rows: 1}), want)
 	}
 	wantGaps(t, w.ask(admin, Query{Since: "24h", Top: []string{"full_log"}, Values: 1}), "can’t count the values of full_log")
+}
+
+func TestOpenSearch_AccountsMeanTheSameAsOnANode(t *testing.T) {
+	w := newIndexedWorld(t, "b", "a")
+	add := func(data object) {
+		text, err := json.Marshal(data)
+		check.Must(t, err)
+		w.nodes[1].raise(daysAgo(0), testAlert{name: string(text), agent: 2, data: string(text)})
+	}
+	for _, text := range oddAccounts {
+		add(object{"dstuser": text})
+		add(object{"ObjectId": text})
+	}
+	for _, account := range sampleAccounts {
+		add(object{"win": object{"eventdata": account.fields}})
+	}
+	w.sendFiles()
+	for _, text := range []string{
+		"", "user:ann", `user:corp\ann`, "user:ann@corp.example", "user:*@other.example", `user:"doe, "*`, "not user:*", "user:an*",
+		"user:=Ann", `user:"cn=ann,dc=corp,dc=example"`, "user:root", "user:ЖУК", `user:other\*`,
+	} {
+		q := Query{Text: text, Now: time.Now().Add(time.Second).Truncate(time.Second), Rows: 100, Top: []string{"user"}, Values: 100}
+		w.nodes[1].Connected = true
+		want := w.ask(admin, q)
+		w.nodes[1].Connected = false
+		got := w.ask(admin, q)
+		wantOnlyUndelivered(t, got)
+		got.Gaps = nil
+		if describe(got) != describe(want) || len(want.Rows) == 0 {
+			t.Errorf("%q gives\n%s\nwant\n%s", text, describe(got), describe(want))
+		}
+	}
 }
 
 func TestOpenSearch_WazuhTemplate(t *testing.T) {
