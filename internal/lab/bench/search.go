@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/localsock"
 	"testudo/internal/api/call/rbac"
@@ -41,6 +39,8 @@ type SearchReport struct {
 	Runs       []SearchRun `json:"runs"`
 	Home       string      `json:"home,omitempty"` // with SearchOptions.Keep
 
+	Steady []SteadySearch `json:"steady"`
+
 	// Events a second that the analysis takes at full load, without and with constant scans.
 	Alone     Figure `json:"events_alone"`
 	WithScans Figure `json:"events_with_scans"`
@@ -65,7 +65,13 @@ type timedSearch struct {
 
 var (
 	everyAlert = func(h *searchHistory) int { return h.alerts }
-	fullScan   = alertsearch.Query{Text: "*" + rareWord[1:] + "*", Rows: 50, Count: true}
+
+	topAddresses = timedSearch{"top addresses", alertsearch.Query{Top: []string{"srcip"}, Values: 10}, everyAlert}
+	partOfAWord  = timedSearch{
+		"scan: part of a word",
+		alertsearch.Query{Text: "*" + rareWord[1:] + "*", Rows: 50, Count: true},
+		func(h *searchHistory) int { return h.days },
+	}
 
 	timedSearches = []timedSearch{
 		{"counts over time", alertsearch.Query{Bars: 100}, everyAlert},
@@ -76,9 +82,9 @@ var (
 		{"count of a rule group", countOf("rule.groups:" + countedGroup), func(h *searchHistory) int { return h.counts.group }},
 		{"count of a user", countOf("user:" + countedUser), func(h *searchHistory) int { return h.counts.user }},
 		{"count of an address", countOf("srcip:" + string(appendAddress(nil, countedAddress))), func(h *searchHistory) int { return h.counts.address }},
-		{"top addresses", alertsearch.Query{Top: []string{"srcip"}, Values: 10}, everyAlert},
+		topAddresses,
 		{"top users", alertsearch.Query{Top: []string{"user"}, Values: 10}, everyAlert},
-		{"scan: part of a word", fullScan, func(h *searchHistory) int { return h.days }},
+		partOfAWord,
 		{"scan: two common words", alertsearch.Query{Text: "failed root", Rows: 50, Count: true}, nil},
 		{"scan: top ports", alertsearch.Query{Top: []string{"data.srcport"}, Values: 10}, everyAlert},
 	}
@@ -131,8 +137,7 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 		}
 		r.Runs = append(r.Runs, run)
 	}
-	o.Progress("events at full load, with and without scans")
-	return r, b.disturb(ctx, r, messages, o.Time)
+	return r, b.underLoad(ctx, r, messages, o)
 }
 
 // grow adds days while the node is stopped, and measures how it indexes them.
@@ -176,24 +181,32 @@ func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
 	return err
 }
 
-// measure repeats a search for about five seconds, and adds its times to run.
+// measure adds the times of a search to run.
 func (b *searchBench) measure(run *SearchRun, name string, search func() error) error {
 	before, err := b.node.Usage()
 	if err != nil {
 		return err
 	}
-	var ms Samples
-	for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
-		start := time.Now()
-		if err := search(); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		ms = append(ms, time.Since(start).Seconds()*1000)
+	ms, err := repeatSearch(search)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	after, err := b.node.Usage()
 	run.MS[name] = figure(ms)
 	run.CPUMS[name] = (after.CPU - before.CPU).Seconds() * 1000 / float64(len(ms))
 	return err
+}
+
+// repeatSearch returns the times of up to nine runs within about five seconds.
+func repeatSearch(search func() error) (ms Samples, err error) {
+	for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
+		start := time.Now()
+		if err := search(); err != nil {
+			return nil, err
+		}
+		ms = append(ms, time.Since(start).Seconds()*1000)
+	}
+	return ms, nil
 }
 
 // check runs a search, and fails if its count is wrong.
@@ -256,41 +269,6 @@ func (b *searchBench) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer)
 	return a
 }
 
-// disturb measures the analysis at full load, in turns without and with two users who scan.
-func (b *searchBench) disturb(ctx context.Context, r *SearchReport, messages [][]byte, d time.Duration) error {
-	target, err := newEventTarget(ctx, b.node.Home)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = target.close() }() // a datagram socket has nothing to flush
-	load := eventBench{target: target, messages: messages, time: d}
-	var rates [2]Samples
-	for turn := range 22 {
-		searching, cancel := context.WithCancel(ctx)
-		var users errgroup.Group
-		for i := range 2 * (turn % 2) {
-			users.Go(func() (err error) {
-				for q := fullScan; err == nil; {
-					q.Rows = 50 + i
-					_, err = b.count(searching, q)
-				}
-				return err
-			})
-		}
-		run, err := load.run(ctx, 0, nil)
-		cancel()
-		if failure := users.Wait(); err != nil || failure != nil && !errors.Is(failure, context.Canceled) {
-			return errors.Join(err, failure)
-		}
-		rates[turn%2] = append(rates[turn%2], run.PerSecond)
-		if err := waitUntilIdle(ctx, b.node); err != nil {
-			return err
-		}
-	}
-	r.Alone, r.WithScans = figure(rates[0]), figure(rates[1])
-	return nil
-}
-
 // waitUntilIdle waits for a node to end its work in the background, such as indexing or cancelled searches.
 func waitUntilIdle(ctx context.Context, n *localcluster.Node) error {
 	const interval = 500 * time.Millisecond
@@ -332,6 +310,10 @@ func (r *SearchReport) Table(width int) string {
 	add("peak memory", func(run *SearchRun) string { return terminal.Size(run.PeakRSS) })
 	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })
 	add("index, bytes an alert", func(run *SearchRun) string { return fmt.Sprintf("%.0f", run.IndexBytes) })
+	var steady strings.Builder
+	for _, s := range r.Steady {
+		steady.WriteString(s.sentence())
+	}
 	kept := ""
 	if r.Home != "" {
 		kept = "The node's home is kept in " + r.Home + ".\n"
@@ -339,6 +321,7 @@ func (r *SearchReport) Table(width int) string {
 	return terminal.Table(tableColumns(1, slices.Concat(titles, rows[0][1:])...), rows[1:], width) +
 		"The node's CPU time for a search is in brackets.\n" +
 		fmt.Sprintf("Alerts have %d bytes on average, and come from %d agents. Every count was checked.\n", r.AlertBytes, searchAgents) +
+		steady.String() +
 		fmt.Sprintf("At full load the analysis takes %.0f events a second alone, and %.0f during scans (%+.0f%%).\n",
 			r.Alone.Median, r.WithScans.Median, 100*(r.WithScans.Median/r.Alone.Median-1)) + kept
 }
