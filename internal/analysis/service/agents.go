@@ -29,13 +29,14 @@ func (s *Service) activeAgents(ctx context.Context, last, limit int) (ids []int,
 	return ids, more, err
 }
 
-// forgetTime is the interval at which the counters of disconnected agents are dropped.
-const forgetTime = 5 * time.Second
+// The counters of disconnected agents are dropped every forgetTime. Each round lists the connected
+// agents, so it comes later by forgetTime for each forgetStep counters.
+const forgetTime, forgetStep = 5 * time.Second, 1000
 
 // forgetAgents periodically drops the counters of disconnected agents until ctx ends.
 func (s *Service) forgetAgents(ctx context.Context) error {
-	for lifecycle.WaitTick(ctx, forgetTime) {
-		if !s.countsAgents() {
+	for lifecycle.WaitTick(ctx, forgetTime*time.Duration(1+s.countedAgents()/forgetStep)) {
+		if s.countedAgents() == 0 {
 			continue
 		}
 		if err := s.forgetGone(ctx); err != nil && ctx.Err() == nil {
@@ -45,16 +46,13 @@ func (s *Service) forgetAgents(ctx context.Context) error {
 	return nil
 }
 
-func (s *Service) countsAgents() bool {
+func (s *Service) countedAgents() (n int) {
 	for _, w := range s.workers {
 		w.counter.mu.Lock()
-		n := len(w.counter.agents)
+		n += len(w.counter.agents)
 		w.counter.mu.Unlock()
-		if n > 0 {
-			return true
-		}
 	}
-	return false
+	return n
 }
 
 func (s *Service) forgetGone(ctx context.Context) error {

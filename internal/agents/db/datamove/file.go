@@ -114,7 +114,8 @@ func (k *Keeper) keepSaved(ctx context.Context) {
 	for pause := savePause; lifecycle.WaitTick(ctx, pause); {
 		began := time.Now()
 		k.save(false)
-		pause = min(max(savePause, 100*time.Since(began)), 5*savePause)
+		forLargeFleet := time.Duration(len(k.journal.ongoing)) * time.Millisecond // each save looks at all of them
+		pause = min(max(savePause, 100*time.Since(began), forLargeFleet), 5*savePause)
 	}
 }
 

@@ -37,11 +37,11 @@ func (a *API) Hosts(ctx context.Context) ([]Host, error) {
 			Presence:     presence.read(r),
 			HasConnected: r.Int64(6) != 0,
 			Added:        r.Int64(7),
-			Platform:     string(r.AppendText(nil, 8)),
+			Platform:     presence.text(r, 8),
 			IsLinux:      r.Int64(9) != 0,
 		}
 		if !r.Null(5) {
-			h.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
+			h.Groups = strings.Split(presence.text(r, 5), ",")
 		}
 		hosts = append(hosts, h)
 		return nil

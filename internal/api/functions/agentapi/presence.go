@@ -23,15 +23,16 @@ type Presence struct {
 type presenceReader struct {
 	store       *agentdb.Store // nil for an external database
 	isEphemeral func(groups string) bool
+	buffer      []byte
 }
 
-func (a *API) presenceReader() presenceReader {
+func (a *API) presenceReader() *presenceReader {
 	embedded, _ := a.cfg.Database.(Embedded)
-	return presenceReader{store: embedded.Store, isEphemeral: a.ephemeralTest()}
+	return &presenceReader{store: embedded.Store, isEphemeral: a.ephemeralTest()}
 }
 
 // columns returns six columns, from the id to the given expression for the groups.
-func (p presenceReader) columns(groups string) string {
+func (p *presenceReader) columns(groups string) string {
 	keepAlive := "last_keepalive"
 	if p.store != nil {
 		keepAlive = "NULL"
@@ -39,19 +40,23 @@ func (p presenceReader) columns(groups string) string {
 	return "id, name, node_name, connection_status, " + keepAlive + ", " + groups
 }
 
-func (p presenceReader) read(r Row) Presence {
-	text := func(column int) string { return string(r.AppendText(nil, column)) }
+func (p *presenceReader) read(r Row) Presence {
 	keepAlive := r.Int64(4)
 	if p.store != nil {
 		keepAlive = max(p.store.LastKeepalive(agent.ID(r.Int64(0))), 0)
 	}
 	return Presence{
-		Name:        text(1),
-		Node:        text(2),
-		IsActive:    text(3) == "active",
+		Name:        p.text(r, 1),
+		Node:        p.text(r, 2),
+		IsActive:    p.text(r, 3) == "active",
 		KeepAlive:   time.Unix(keepAlive, 0),
-		IsEphemeral: p.isEphemeral(text(5)),
+		IsEphemeral: p.isEphemeral(p.text(r, 5)),
 	}
+}
+
+func (p *presenceReader) text(r Row, column int) string {
+	p.buffer = r.AppendText(p.buffer[:0], column)
+	return string(p.buffer)
 }
 
 // PresenceOf returns the presence of the agents in ids that exist. It returns nil if this node

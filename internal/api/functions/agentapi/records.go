@@ -49,9 +49,9 @@ func (a *API) Records(ctx context.Context, of Range) ([]Record, error) {
 	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE " + where + " ORDER BY id", Args: args, Columns: 7}
 	var records []Record
 	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
-		record := Record{ID: agent.ID(r.Int64(0)), Presence: presence.read(r), Version: string(r.AppendText(nil, 6))}
+		record := Record{ID: agent.ID(r.Int64(0)), Presence: presence.read(r), Version: presence.text(r, 6)}
 		if !r.Null(5) {
-			record.Groups = strings.Split(string(r.AppendText(nil, 5)), ",")
+			record.Groups = strings.Split(presence.text(r, 5), ",")
 		}
 		records = append(records, record)
 		return nil
