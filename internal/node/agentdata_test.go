@@ -54,6 +54,26 @@ func (s site) editKeys(c *config.Config, id agent.ID, replacement string) {
 	s.must(os.Rename(path+".new", path))
 }
 
+// checkUnchangedChecksums lets agent 005 repeat the checksum of storeHotfix. Only the first one may reach its file.
+func (s site) checkUnchangedChecksums(n *instance) {
+	const message = `5:[005] (host4) any->syscollector:{"component":"syscollector_hotfixes","type":"integrity_check_global",` +
+		`"data":{"begin":"KB1","end":"KB1","checksum":"84a516841ba77a5b4648de2cd0dfcb30ea46dbb4","id":%d}}`
+	store := n.db.inventory
+	check.Eventually(s.T, "the hotfixes are committed", func() bool { return store.Status().QueuedBytes == 0 })
+	before := store.Status().Committed
+	for id := 1; id <= 4; id++ {
+		s.must(n.analysis.events.Submit(s.Context(), fmt.Appendf(nil, message, id)))
+	}
+	check.Eventually(s.T, "all checks have matched", func() bool {
+		rows, err := store.SQL(s.Context(), 5, "SELECT last_completion, n_completions FROM sync_info WHERE n_attempts > 0")
+		s.must(err)
+		return string(rows) == `[{"last_completion":4,"n_completions":4}]`
+	})
+	if ran := store.Status().Committed - before; ran != 1 {
+		s.Errorf("%d checks have read the rows", ran)
+	}
+}
+
 func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	t.Parallel()
 	port := freeport.New(t)
@@ -68,6 +88,7 @@ func TestAgentData_DisappearsWithTheAgent(t *testing.T) {
 	for id := range agent.ID(5) {
 		s.storeHotfix(w, id+1)
 	}
+	s.checkUnchangedChecksums(m)
 
 	// Remove agent 1 the regular way, through the enrolment socket.
 	if answer := callAuthSocket(t, m.cfg, `{"function":"remove","arguments":{"id":"001"}}`); !strings.Contains(answer, `"error":0`) {

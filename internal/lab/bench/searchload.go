@@ -101,7 +101,7 @@ func (l loadedSearch) besideSteadyLoad(ctx context.Context, s timedSearch, rate 
 	var user errgroup.Group
 	end := time.Now().Add(l.load.time)
 	user.Go(func() error {
-		for last := time.Duration(0); time.Until(end) > last; { // the load must outlast each search
+		for last := time.Duration(0); last == 0 || time.Until(end) > last; { // the load must outlast each search
 			start := time.Now()
 			if err := search(); err != nil {
 				return err

@@ -1,7 +1,7 @@
 package inventory
 
 import (
-	"crypto/sha1" //nolint:gosec // the agent's protocol prescribes it
+	"crypto/sha1"
 	"fmt"
 	"os"
 	"strings"
@@ -26,7 +26,7 @@ var rowFormats = map[string]string{
 
 // globalCheck returns the check of rows from "a" to "z" that have these checksums.
 func globalCheck(verb string, id int, sums ...string) string {
-	sum := sha1.Sum([]byte(strings.Join(sums, ""))) //nolint:gosec // see the import
+	sum := sha1.Sum([]byte(strings.Join(sums, "")))
 	return fmt.Sprintf(`%s integrity_check_global {"id":%d,"begin":"a","end":"z","checksum":"%x"}`, verb, id, sum)
 }
 

@@ -68,7 +68,7 @@ func (x *Indexer) filesToCheck() (files []*fileState) {
 func (x *Indexer) rebuild(ctx context.Context, s *fileState) error {
 	f, err := s.dir.Open(s.id)
 	if err != nil {
-		return nil //nolint:nilerr // it was deleted, or searches report it
+		return nil // it was deleted, or searches report it
 	}
 	defer f.Close()
 	f.ReadIndex()

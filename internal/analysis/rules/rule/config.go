@@ -104,7 +104,7 @@ func (o *object) addPatterns(w *written) {
 }
 
 func (o *object) addFields(w *written) {
-	var fields []any
+	fields := make([]any, 0, len(w.fields))
 	for _, f := range w.fields {
 		field := new(jsontext.Object)
 		field.Add("name", f.name)
@@ -113,7 +113,7 @@ func (o *object) addFields(w *written) {
 		field.Add("negate", f.negate)
 		fields = append(fields, field)
 	}
-	if fields != nil {
+	if len(fields) > 0 {
 		o.Add("field", fields)
 	}
 }
