@@ -16,7 +16,7 @@ import (
 
 // This file measures how searches and the analysis slow each other.
 
-// steadyShare is the share of the processors that the node takes for the steady load.
+// steadyShare is the share of the processors that the steady load takes, in the node and in its sender.
 const steadyShare = 1.0 / 3
 
 // SteadySearch describes one search beside a steady load.
@@ -66,7 +66,7 @@ func (b *searchBench) underLoad(ctx context.Context, r *SearchReport, messages [
 	return l.atFullLoad(ctx, r)
 }
 
-// steadyRate returns the events a second for which the node takes steadyShare. An event costs more at a
+// steadyRate returns the events a second that take steadyShare. An event costs more at a
 // lower rate, so it approaches that rate in steps.
 func (l loadedSearch) steadyRate(ctx context.Context) (rate float64, err error) {
 	for range 4 {
@@ -74,7 +74,7 @@ func (l loadedSearch) steadyRate(ctx context.Context) (rate float64, err error) 
 		if err != nil {
 			return 0, err
 		}
-		rate = steadyShare * float64(runtime.NumCPU()) * 1e6 / run.CPU
+		rate = steadyShare * float64(runtime.NumCPU()) * 1e6 / (run.CPU + run.ClientCPU)
 	}
 	return rate, nil
 }
