@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -114,7 +113,7 @@ func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	b, r := &searchBench{node: f.Master()}, &SearchReport{Machine: thisMachine()}
-	b.history.addresses = cmp.Or(o.Addresses, 50_000)
+	b.history.addresses = o.Addresses
 	if o.Keep {
 		r.Home = b.node.Home
 	}

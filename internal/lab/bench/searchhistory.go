@@ -3,6 +3,7 @@ package bench
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,7 +44,7 @@ type searchHistory struct {
 	dir          alertindex.Dir
 	end          time.Time // the midnight after the newest day
 	samples      []searchSample
-	addresses    int // the number of rare ones
+	addresses    int // the number of rare ones; 0 for 50,000
 	days, alerts int
 
 	mu     sync.Mutex // guards counts while days are written
@@ -173,7 +174,7 @@ func (h *searchHistory) writeAlerts(ctx context.Context, to io.Writer, day time.
 	var counts searchCounts
 	for i := 0; i < count && ctx.Err() == nil; i++ {
 		at := day.Add(24 * time.Hour / time.Duration(count) * time.Duration(i))
-		number := random.IntN([]int{commonAddresses, h.addresses}[i%2])
+		number := random.IntN([]int{commonAddresses, cmp.Or(h.addresses, 50_000)}[i%2])
 		line, address = line[:0], appendAddress(address[:0], number)
 		sample := h.samples[random.IntN(len(h.samples))]
 		if number != countedAddress {
