@@ -8,6 +8,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"testudo/internal/testkit/check"
 )
 
 // A pattern search that reaches its limit raises a second alert, besides the event's
@@ -32,6 +35,12 @@ func TestService_GaveUp(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	check.Within(t, 5*time.Minute, func() string { // a stop doesn't wait that long on a busy machine
+		if s.Statistics().GaveUp < 2 {
+			return "the patterns haven't given up"
+		}
+		return ""
+	})
 	stop()
 	alerts := readLines(t, c.Home, "logs/alerts/alerts.json")
 	const own = `"description":"A pattern of decoder job, rule 901 gave up on an event of agent 007, which may hide an attack.","id":"12"`
