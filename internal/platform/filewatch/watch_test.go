@@ -163,11 +163,16 @@ func TestIsDue_KeepsItsMarksAtARoutinePoll(t *testing.T) {
 	dir := t.TempDir()
 	w := open(t).Watch(dir + "/f")
 	settle(t, w)
-	marks, mounts := slices.Clone(w.marks), w.mounts
+	state := func() (marks []int32, mounts uint64) {
+		w.n.mu.Lock()
+		defer w.n.mu.Unlock()
+		return slices.Clone(w.marks), w.mounts
+	}
+	marks, mounts := state()
 
 	settle(t, w)
-	if w.mounts == mounts && !slices.Equal(w.marks, marks) { // another test may have mounted something
-		t.Errorf("the marks %v were replaced by %v", marks, w.marks)
+	if later, laterMounts := state(); laterMounts == mounts && !slices.Equal(later, marks) { // another test may have mounted something
+		t.Errorf("the marks %v were replaced by %v", marks, later)
 	}
 	shell(t, dir, "echo >f")
 	if !w.IsDue() {
