@@ -214,8 +214,8 @@ func (t *tracker) unsaved() map[string]*record {
 	return changed
 }
 
-// dueProgress returns the value of record.progressSince from which a record is saved. Once the first is
-// due, those that are half due go with it, so that most rounds save no progress at all.
+// dueProgress returns the value of record.progressSince from which a record is saved. Once any record is
+// due, the value is halved. Records are then saved together, and most rounds save no progress.
 func (t *tracker) dueProgress() float64 {
 	due := float64(1 + len(t.records)/saveStep)
 	for id, r := range t.records {
