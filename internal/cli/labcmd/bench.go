@@ -22,7 +22,7 @@ type Bench struct {
 	DAPI      benchDAPICmd      `cmd:"" name:"dapi" help:"Measure the local sockets and the distributed API."`
 	API       benchAPICmd       `cmd:"" name:"api" help:"Measure the HTTP API over TLS."`
 	Events    benchEventsCmd    `cmd:"" help:"Measure how fast the analysis turns events into alerts."`
-	Wazuh     benchWazuhCmd     `cmd:"" help:"Compare the CPU time and disk writes for events and quiet agents with Wazuh's."`
+	Wazuh     benchWazuhCmd     `cmd:"" help:"Compare CPU time and disk writes with Wazuh's."`
 	Enrol     benchEnrolCmd     `cmd:"" help:"Measure enrolment at the master and through a worker."`
 	Line      benchLineCmd      `cmd:"" name:"agents-line" help:"Measure the whole path from connected agents to alerts. Also measure the cost of idle agents."`
 	Inventory benchInventoryCmd `cmd:"" help:"Measure many agents that synchronise their whole inventory at once."`

@@ -218,8 +218,11 @@ func TestPending_AreBounded(t *testing.T) {
 func TestPending_TimeOut(t *testing.T) {
 	t.Parallel()
 	n := start(t, threeKeys, func(_ *node, c *Config) { c.AuthTimeout = time.Millisecond })
-	agent := n.dial("tcp", threeKeys)
-	agent.startUp()
+	var agent *client
+	for err := io.EOF; err != nil; _, err = agent.receive() { // on a busy machine, the agent may time out too
+		agent = n.dial("tcp", threeKeys)
+		agent.send(`#!-agent startup {"version":"v4.7.5"}`)
+	}
 	n.dial("tcp", threeKeys).expectClosed()
 	agent.send("1:a:x")
 	next(t, n.events)
