@@ -3,7 +3,6 @@ package webui
 import (
 	"fmt"
 	"html/template"
-	"net/url"
 	"reflect"
 	"strconv"
 	"strings"
@@ -31,6 +30,12 @@ var templateFunctions = template.FuncMap{
 	"rate":     rate,
 	"percent":  percent,
 
+	"addressPath": addressPath,
+	"accountPath": accountPath,
+	"hostPath":    hostPath,
+	"blockPath":   blockPath,
+	"helpPath":    helpPath,
+
 	"editorPath":    editorPath,
 	"sentence":      sentence,
 	"splitCommands": splitCommands,
@@ -50,9 +55,6 @@ func splitCommands(text string) (parts []step) {
 		parts, text = append(parts, step{before, "testudo " + command}), after
 	}
 }
-
-// nodePath returns the URL of a node's view.
-func nodePath(name string) string { return prefix + "nodes/" + url.PathEscape(name) }
 
 // timeElement returns a <time> element that shows t relative to now, with the exact
 // time in its title. The script keeps it up to date. The zero time is "never".

@@ -2,9 +2,7 @@ package webui
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
-	"encoding/hex"
 	"html/template"
 	"io/fs"
 	"net/http"
@@ -96,31 +94,4 @@ func writeHTML(w http.ResponseWriter, status int, page []byte) {
 	w.Header().Set("Content-Length", strconv.Itoa(len(page)))
 	w.WriteHeader(status)
 	_, _ = w.Write(page) //nolint:gosec,nolintlint // the templates have escaped it; the write fails only if the browser has gone away
-}
-
-// staticVersion returns a digest of the static files. It is part of their URLs, so that
-// browsers can keep them until an upgrade.
-var staticVersion = sync.OnceValue(func() string {
-	digest := sha256.New()
-	for _, file := range must(fs.Glob(files, "static/*")) {
-		digest.Write(must(files.ReadFile(file)))
-	}
-	return hex.EncodeToString(digest.Sum(nil)[:6])
-})
-
-func staticAddress(file string) string { return prefix + "static/" + file + "?v=" + staticVersion() }
-
-func serveStatic(w http.ResponseWriter, r *http.Request) {
-	file := r.PathValue("file")
-	data, err := files.ReadFile("static/" + file)
-	if err != nil {
-		http.NotFound(w, r)
-		return
-	}
-	// Allow caching only if the URL names this node's version. During an upgrade, a load
-	// balancer may send this node the requests for another version.
-	if r.URL.Query().Get("v") == staticVersion() {
-		w.Header().Set("Cache-Control", "max-age=31536000, immutable")
-	}
-	http.ServeContent(w, r, file, time.Time{}, bytes.NewReader(data))
 }

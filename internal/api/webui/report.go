@@ -42,7 +42,7 @@ type periodReport struct {
 
 // ReportFile returns a report as HTML that needs no other file. origin says where it comes from.
 func ReportFile(r *report.Report, origin string) ([]byte, error) {
-	style := template.CSS(must(files.ReadFile("static/style.css"))) //nolint:gosec // it is our own
+	style := template.CSS(staticFiles()[styleSheet]) //nolint:gosec // it is our own
 	var file bytes.Buffer
 	err := templates()["report"].ExecuteTemplate(&file, "report-file", &periodReport{Report: r, Origin: origin, Style: style})
 	return file.Bytes(), err
