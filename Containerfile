@@ -6,6 +6,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY api api
 COPY cmd cmd
+COPY docs docs
 COPY internal internal
 ARG VERSION
 RUN CGO_ENABLED=0 go build -trimpath -tags timetzdata \

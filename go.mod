@@ -30,6 +30,7 @@ require (
 	github.com/segmentio/asm v1.2.1
 	github.com/ulikunitz/xz v0.5.18
 	github.com/wneessen/go-mail v0.8.2
+	github.com/yuin/goldmark/v2 v2.2.1
 	go.etcd.io/bbolt v1.5.1
 	go.opentelemetry.io/proto/otlp v1.12.0
 	go.uber.org/goleak v1.3.0

@@ -177,6 +177,7 @@ func TestSession_WithoutTheMaster(t *testing.T) {
 	for _, view := range []string{"/page/groups", "/page/rules", "/page/agents", "/page/alerts"} {
 		v.get(view).expect(503, "This page needs the master")
 	}
+	v.get("/page/help/troubleshooting.md").expect(200, "Troubleshoot")
 	w.change(func() { clear(w.tokens) })
 	v.get("/").expect(503, "!mgr-01")
 	v.send("POST", "/page/signout", url.Values{"csrf": {csrf}}).expectRedirect("/page/signin?out=1")

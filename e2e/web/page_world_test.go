@@ -21,6 +21,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/docs"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/alertsearch"
@@ -228,7 +229,7 @@ func (w *world) Log(context.Context, string, string) ([]string, error) { return 
 // handler returns the page's HTTP handler for a node whose cluster key is the given secret.
 func (w *world) handler(secret string) *webui.Handler {
 	return webui.New(webui.Config{
-		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret,
+		Node: "mgr-02", Cluster: "prod", Version: "1.0", Secret: secret, Manual: docs.Manual,
 		ClusterView: w, Auth: w, API: w, Alerts: w.alerts, Log: slog.New(slog.DiscardHandler),
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"path/filepath"
 
+	"testudo/docs"
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/functions/alertsearch"
@@ -65,6 +66,7 @@ func newHTTPAPI(
 	pages := webui.New(webui.Config{
 		Analysis:      rules,
 		Settings:      b.current,
+		Manual:        docs.Manual,
 		Node:          name,
 		Cluster:       cfg.Cluster.Name,
 		Version:       buildinfo.Version(),

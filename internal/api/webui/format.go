@@ -71,10 +71,11 @@ func timeElement(t time.Time) template.HTML {
 var timeInText = lazyregexp.New(`\b(\d{4}-\d\d-\d\d) (\d\d:\d\d(?::\d\d)?) UTC\b`)
 
 // markTimes escapes a sentence, and marks its times in the form of exactTime. The script shows
-// them in the browser's zone. Logs must stay as they are, so don't pass them.
+// them in the browser's zone. Cited pages of the manual become links.
+// Logs must stay as they are, so don't pass them.
 func markTimes(text string) template.HTML {
 	marked := timeInText.ReplaceAllString(template.HTMLEscapeString(text), `<time datetime="${1}T${2}Z" data-exact>$0</time>`)
-	return template.HTML(marked) //nolint:gosec // the text is escaped, and the pattern admits no markup
+	return template.HTML(linkHelp(marked)) //nolint:gosec // the text is escaped, and the patterns admit no markup
 }
 
 // relative formats an age as "12 min ago", and a negative age as "in 3 days".

@@ -65,6 +65,9 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/silence/{node}/{position}", section: "Alerts", serve: h.silence},
 		{pattern: "POST /page/silence/{node}/{position}", section: "Alerts", maxForm: maxForm, serve: h.silence},
 
+		{pattern: "GET /page/help/{$}", section: "Help", withoutMaster: true, serve: h.helpContents},
+		{pattern: "GET /page/help/{file...}", section: "Help", withoutMaster: true, serve: h.help},
+
 		{pattern: "GET /page/", serve: notFound},
 	}
 }

@@ -3,6 +3,7 @@ package webui
 import (
 	"context"
 	"encoding/json"
+	"io/fs"
 	"log/slog"
 	"net/http"
 	"net/netip"
@@ -17,6 +18,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/api/webui/manual"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
@@ -25,7 +27,7 @@ import (
 const prefix = "/page/"
 
 // securityPolicy allows no inline style or script, and nothing from other hosts.
-const securityPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src data:; " +
+const securityPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:; " +
 	"form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 // Auth checks passwords and tokens. [auth.Service] implements it.
@@ -64,6 +66,7 @@ type Config struct {
 
 	Analysis Analysis              // nil if another program analyses events
 	Settings func() *config.Config // returns the settings in force
+	Manual   fs.FS                 // the pages of the help
 
 	ClusterView ClusterView
 	Auth        Auth
@@ -87,6 +90,7 @@ type Handler struct {
 	cfg      Config
 	mux      *http.ServeMux
 	cookies  *cookieKeys
+	manual   *manual.Manual
 	failures logging.Recurring
 	limit    requestLimit
 
@@ -104,6 +108,7 @@ type Handler struct {
 // New returns a Handler for the requests that [Wants] accepts.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieKeys(cfg.Secret, cfg.MastersSecret)}
+	h.manual = manual.New(cfg.Manual, helpPath(""))
 	h.olderAlerts.keep = time.Minute
 	h.updates.keep = time.Second      // cache briefly: the browser's script takes the current time from each update
 	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent

@@ -18,7 +18,7 @@ func buildContext(t *testing.T) string {
 	dir := t.TempDir()
 	onHost(t, `
 		cp -r --parents Containerfile .dockerignore go.mod go.sum packaging/compose "$1"
-		mkdir "$1"/{api,cmd,internal}
+		mkdir "$1"/{api,cmd,docs,internal}
 		cp internal/testkit/guest/testdata/stand-in "$1"
 		dpkg-deb --fsys-tarfile "$2" | tar -x -C "$1" --strip-components 3 ./usr/bin/testudo`, dir, currentPackage(t))
 	return dir
