@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/vulnerability/finding"
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/daily"
+	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/installation/config"
@@ -62,6 +63,8 @@ type base struct {
 	recheckGuard diskwatch.Guard
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
+
+	guard *guard.Guard // knows the addresses that must not be blocked; set by buildCluster
 
 	rules func() *ruleset.Ruleset // set by newAnalysis; nil if another program analyses events
 

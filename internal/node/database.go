@@ -198,6 +198,9 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 			if mirror := db.mirror.Load(); mirror != nil {
 				mirror.Mark(id, c)
 			}
+			if c.Affects("sys_netaddr") {
+				b.guard.ForgetInterfaces(id)
+			}
 		},
 	})
 	if err != nil {

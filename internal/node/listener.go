@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/feature/dropwatch"
 	"testudo/internal/feature/refusalwatch"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node/hungdisk"
@@ -175,6 +176,14 @@ func lowPortHint(err error) string {
 // ready reports whether the node is serving the agents' port. It also returns true if the
 // node has no such port.
 func (s *agentListener) ready() bool { return s.listener == nil || s.listener.Serving() }
+
+// linkOf returns an agent's connection to this node, if it has one.
+func (n *instance) linkOf(id agent.ID) (_ listener.Link, exists bool) {
+	if n.listen.listener == nil {
+		return listener.Link{}, false
+	}
+	return n.listen.listener.Link(id)
+}
 
 // setStalled sends the agents away at once while the node has no room for their events.
 func (s *agentListener) setStalled(is bool) {

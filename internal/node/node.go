@@ -218,6 +218,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		return err
 	}
 	n.db.observe(n.election.controller.Feed())
+	b.guard = newGuard(b, n.db, n.linkOf) // Late: n.listen is built later
 
 	// Late: n reports on the listener, analysis and HTTP API, which are built later.
 	n.functions = newFunctions(b, n.files, n.db, n.tokens, n, roles, n.answerRemote)

@@ -5,14 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"time"
 
 	"testudo/internal/agents/groups"
+	"testudo/internal/agents/link/listener"
+	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/web/workerguard"
+	"testudo/internal/installation/agent"
 	"testudo/internal/node/statusview"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
@@ -26,6 +30,24 @@ var responsesNotSent = status.Declaration{
 	Title:    "Active responses couldn't be sent",
 }
 
+// newGuard returns the guard of all blocks. link returns an agent's connection to this node.
+func newGuard(b *base, db *database, link func(agent.ID) (listener.Link, bool)) *guard.Guard {
+	c := guard.Config{
+		Home:      b.cfg.Home,
+		WhiteList: func() []string { return b.current().Analysis.WhiteList },
+		Machine:   b.options.Guard,
+		Database:  db.queries,
+		ConnectsFrom: func(id agent.ID) netip.Addr {
+			l, _ := link(id)
+			return l.Address
+		},
+	}
+	if db.inventory != nil {
+		c.Interfaces = db.inventory.Addresses
+	}
+	return guard.New(c)
+}
+
 // addResponses builds the sender of active responses. Its task must be added before that of
 // the analysis, so that it stops later.
 func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
@@ -35,7 +57,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 		Sender:   sender,
 		Log:      log,
 		Relay:    roles.relayResponse,
-		Guard:    b.options.Guard,
+		Guard:    b.guard,
 		Publish: func(lines string) {
 			if err := groups.WriteCommands(b.home, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)

@@ -24,6 +24,7 @@ const (
 	DecodersDir        = "etc/decoders"
 	ListsDir           = "etc/lists"
 	DownloadedListsDir = "etc/lists/from-url"
+	TrustedList        = "etc/lists/testudo-trusted" // the trusted addresses
 	ShippedRulesDir    = "ruleset/rules"
 	ShippedDecodersDir = "ruleset/decoders"
 	SharedDir          = "etc/shared"      // a directory for each group

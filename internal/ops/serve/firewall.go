@@ -41,6 +41,6 @@ func Firewall(ctx context.Context, dir string) error {
 		log.Info("Ready to block addresses.")
 		_ = sdnotify.Ready() // if this fails, systemd reports a timeout
 	}
-	err = firewall.Serve(ctx, listener, firewall.Config{Home: dir, Guard: newProtected(cfg, log).guard, Log: log, Ready: ready})
+	err = firewall.Serve(ctx, listener, firewall.Config{Home: dir, Guard: newProtected(cfg, log).guardWithTrust, Log: log, Ready: ready})
 	return errors.Join(err, output.Close())
 }

@@ -12,7 +12,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/respond/firewall"
-	"testudo/internal/analysis/respond/response"
+	"testudo/internal/analysis/respond/guard"
+	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -52,6 +53,7 @@ type protected struct {
 	files    lastgood.Files // the files from which cfg was read
 	log      *slog.Logger
 	failures logging.Recurring
+	trusted  *trust.File
 
 	own                  []net.Addr // the networks of this machine
 	voters               []string   // the hosts of the election's members
@@ -61,10 +63,19 @@ type protected struct {
 
 func newProtected(cfg *config.Config, log *slog.Logger) *protected {
 	known, _ := statefile.LoadFrom(cfg.Home, knownNodesFile) // the master names the nodes again
-	return &protected{cfg: cfg, log: log, known: known}
+	return &protected{cfg: cfg, log: log, known: known, trusted: trust.NewFile(cfg.Home)}
 }
 
-// guard implements firewall.Config.Guard.
+// guardWithTrust implements firewall.Config.Guard.
+func (p *protected) guardWithTrust(ctx context.Context) firewall.Guard {
+	whyProtected := p.guard(ctx)
+	trusted, err := p.trusted.List()
+	return func(address netip.Addr) string {
+		return cmp.Or(guard.WhyListed(trusted, err, address), whyProtected(address))
+	}
+}
+
+// guard implements guard.Config.Machine.
 func (p *protected) guard(ctx context.Context) firewall.Guard {
 	p.readSettings()
 	p.findNodes(ctx)
@@ -89,12 +100,12 @@ func (p *protected) guard(ctx context.Context) firewall.Guard {
 	}
 
 	proxies := p.cfg.Testudo.TrustedProxies
-	isListed := response.WhiteList(p.cfg.Analysis.WhiteList)
+	whiteList, _ := guard.NewWhiteList(p.cfg.Analysis.WhiteList) // the node reports invalid entries
 	return func(address netip.Addr) string {
 		switch {
 		case slices.ContainsFunc(proxies, func(network netip.Prefix) bool { return network.Contains(address) }):
 			return "it is in trusted_proxies"
-		case isListed(address.String()):
+		case whiteList.Contains(address.String()):
 			return "it is in <white_list>"
 		}
 		return reasons[address]

@@ -73,6 +73,20 @@ func (s *Store) Peek(ctx context.Context, id agent.ID, fn func(*sqlitedb.Conn) e
 	return s.Read(ctx, id, fn)
 }
 
+// Addresses returns up to 256 addresses of an agent's interfaces, without the link-local ones, as the
+// agent has spelt them.
+func (s *Store) Addresses(ctx context.Context, id agent.ID) (addresses []string, err error) {
+	const query = "SELECT DISTINCT substr(address, 1, 64) FROM sys_netaddr WHERE address NOT LIKE 'fe80:%' LIMIT 256"
+	err = s.Peek(ctx, id, func(c *sqlitedb.Conn) error {
+		addresses = nil
+		return sqlitedb.Select(c, query, func(row *sqlitedb.Stmt) error {
+			addresses = append(addresses, row.ColumnText(0))
+			return nil
+		})
+	})
+	return addresses, err
+}
+
 // peekClosed reads a locked file. isDone is false if the file is in use, or must first be upgraded or
 // recovered from a crash.
 func (s *Store) peekClosed(ctx context.Context, f *file, fn func(*sqlitedb.Conn) error) (isDone bool, err error) {

@@ -10,13 +10,12 @@ import (
 	"context"
 	"log/slog"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/respond/firewall"
+	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/logging"
 )
@@ -42,9 +41,8 @@ type Config struct {
 	// Relay sends a command to an agent that is connected to another node. If Relay is
 	// nil, all commands go to this node's listener.
 	Relay func(ctx context.Context, c Command) error
-	// Guard finds the addresses that are protected like those of the white list. Calls don't overlap.
-	// It may be nil.
-	Guard func(context.Context) firewall.Guard
+	// Guard knows the addresses that are protected like those of the white list. It may be nil.
+	Guard *guard.Guard
 }
 
 // Alert is an event for which a rule has fired.
@@ -71,9 +69,6 @@ type Stats struct {
 type Responder struct {
 	c     Config
 	table atomic.Pointer[table]
-
-	guardMu sync.Mutex                     // held while Config.Guard runs
-	guard   atomic.Pointer[firewall.Guard] // nil until it is needed
 
 	broadcasts chan *message
 	relays     chan Command

@@ -1,16 +1,15 @@
 package response
 
 import (
-	"encoding/binary"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/syncmap"
 )
@@ -47,9 +46,8 @@ func (d *definition) selects(rule *event.Rule) bool {
 type table struct {
 	settings    *config.Analysis
 	definitions []*definition
-	networks    []*match.Networks // the addresses in the white list
-	hosts       []*match.Pattern  // the white list entries that aren't addresses
-	byRule      syncmap.Map       // caches the results of table.of: *event.Rule to []*definition
+	whiteList   *guard.WhiteList
+	byRule      syncmap.Map // caches the results of table.of: *event.Rule to []*definition
 }
 
 // newTable compiles the settings. It logs invalid patterns, which then match nothing.
@@ -70,39 +68,12 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 		}
 		t.definitions = append(t.definitions, d)
 	}
-	for _, entry := range a.WhiteList {
-		if err := t.allow(entry); err != nil {
-			log.Warn("An entry of the white list is invalid and protects no host; correct it in ossec.conf.", slog.Any("err", err))
-		}
+	var invalid []error
+	t.whiteList, invalid = guard.NewWhiteList(a.WhiteList)
+	for _, err := range invalid {
+		log.Warn("An entry of the white list is invalid and protects no host; correct it in ossec.conf.", slog.Any("err", err))
 	}
 	return t
-}
-
-// WhiteList returns a function that reports whether an address or host name is protected by
-// entries of <white_list>. It skips invalid entries.
-func WhiteList(entries []string) func(source string) bool {
-	return newTable(&config.Analysis{WhiteList: entries}, slog.New(slog.DiscardHandler)).isWhiteListed
-}
-
-// allow adds an entry to the white list. An IPv6 address or network is added both as a
-// network and as a host name pattern, because Wazuh treats everything but IPv4 as a
-// pattern.
-func (t *table) allow(entry string) error {
-	networks, err := match.ParseNetworks(entry)
-	if err == nil && entry != "any" {
-		t.networks = append(t.networks, networks)
-		if !strings.Contains(entry, ":") {
-			return nil
-		}
-	} else if strings.Trim(entry, "0123456789./") == "" && strings.Count(entry, ".") >= 3 && !strings.HasSuffix(entry, ".") {
-		return err
-	}
-	pattern, err := match.Compile(match.OSMatch, entry)
-	if err != nil {
-		return fmt.Errorf("%.64q: %w", entry, err)
-	}
-	t.hosts = append(t.hosts, pattern)
-	return nil
 }
 
 // targetsOf returns the addresses that a response to an event would act against.
@@ -123,47 +94,6 @@ func targetsOf(e *event.Event) (sources []string) {
 
 // isConsole reports whether Windows gives this address for a logon at the console, which needs its responses.
 func isConsole(address string) bool { return address == "127.0.0.1" || address == "::1" }
-
-// isWhiteListed reports whether an address or host name is on the white list. The loopback
-// addresses and their names are always on it.
-func (t *table) isWhiteListed(source string) bool {
-	if ip, ok := parseAddress(source); ok {
-		if ip.IsLoopback() || slices.ContainsFunc(t.networks, func(n *match.Networks) bool { return n.Contains(ip.String()) }) {
-			return true
-		}
-	}
-	switch strings.ToLower(strings.TrimSuffix(source, ".")) {
-	case "localhost", "localhost.localdomain":
-		return true
-	}
-	return slices.ContainsFunc(t.hosts, func(p *match.Pattern) bool {
-		return p.Match(source) || p.Match(strings.TrimPrefix(source, "::ffff:"))
-	})
-}
-
-// parseAddress parses an address as leniently as a response's program would. It accepts
-// IPv4-mapped addresses and the forms of inet_aton(3), such as 127.1 or 0177.0.0.1.
-// Otherwise a forged log line could use such a spelling to get a white-listed address
-// blocked.
-func parseAddress(text string) (ip netip.Addr, ok bool) {
-	if ip, err := netip.ParseAddr(text); err == nil {
-		return ip.Unmap(), true
-	}
-	parts := strings.SplitN(text, ".", 4)
-	var address uint64
-	for i, part := range parts {
-		bits := 8
-		if i == len(parts)-1 {
-			bits = 32 - 8*i // the last part fills all remaining bytes, as in 127.1
-		}
-		n, err := strconv.ParseUint(part, 0, bits)
-		if err != nil {
-			return ip, false
-		}
-		address = address<<bits | n
-	}
-	return netip.AddrFromSlice(binary.BigEndian.AppendUint64(nil, address)[4:])
-}
 
 // of returns the responses that a rule triggers.
 func (t *table) of(rule *event.Rule) []*definition {
