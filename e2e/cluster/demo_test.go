@@ -124,8 +124,11 @@ func TestDemo_Once(t *testing.T) {
 	if min(r.Ready, r.Changed["node1"], r.Healed, r.Returned, r.Took, r.Reported, r.Moved, r.Assigned["node1"], r.Web.Answered) <= 0 {
 		t.Errorf("a time is missing in %+v", r)
 	}
-	shown.wait(t, `(?s)ALERT at node1, level 10, rule 5763.*is the new master.*100 events sent, 100 alerts found.*level 12, rule 40112`)
-	shown.wait(t, `(?s)are made up.*first thing to patch.*falls silent`)
+	shown.wait(t, `(?s)ALERT at node1, level 10, rule 5763.*is the new master.*100 events sent, 100 alerts found`)
+	shown.wait(t, `(?s)A made-up week.*got in as deploy on web-01.*level 12, rule 40112.*first thing to patch.*falls silent`)
+	if w := r.Week; w.Hosts != 26 || w.Alerts < 1000 || w.Intruder == "" {
+		t.Errorf("week: %+v", w)
+	}
 	checkStorySize(t, shown, 7) // without --once, there are seven more lines of things to try
 }
 

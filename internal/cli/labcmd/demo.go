@@ -4,25 +4,34 @@ package labcmd
 import (
 	"context"
 	"errors"
+	"fmt"
 	"path/filepath"
 
 	"testudo/internal/cli/command"
 	"testudo/internal/lab/demo"
+	"testudo/internal/lab/week"
 	"testudo/internal/platform/terminal"
 )
+
+const maxHosts = 1000
 
 // Demo implements "testudo demo".
 type Demo struct {
 	Once    bool `help:"Exit when the demonstration ends. The exit code is 1 if a check fails. The last line on standard output is JSON; everything else goes to standard error."`
 	Workers int  `default:"2" help:"Number of nodes besides the master, 2 to 50. Two of them can take over from it."`
+	Hosts   int  `help:"Number of hosts in the made-up firm, up to 1000. The default is 12 for each worker, and 2 more." placeholder:"N"`
 	Verbose bool `short:"v" help:"Print details, and show more: a changed rule, groups, and API calls across nodes."`
 	Keep    bool `help:"Keep the nodes' home directories afterwards."`
 }
 
-// Validate checks the range of --workers.
+// Validate checks the ranges of --workers and --hosts.
 func (c *Demo) Validate() error {
 	if c.Workers < 2 || c.Workers > 50 {
 		return errors.New("--workers must be between 2 and 50")
+	}
+	least := max(week.MinHosts, 2*c.Workers+2) // each worker needs agents
+	if c.Hosts != 0 && (c.Hosts < least || c.Hosts > maxHosts) {
+		return fmt.Errorf("--hosts must be between %d and %d", least, maxHosts)
 	}
 	return nil
 }
@@ -36,6 +45,7 @@ func (c *Demo) Run(e *command.Env) error {
 	result, err := demo.Run(e.Ctx, demo.Options{
 		Screen:  out,
 		Workers: c.Workers,
+		Hosts:   c.Hosts,
 		Verbose: c.Verbose,
 		Once:    c.Once,
 		Keep:    c.Keep,

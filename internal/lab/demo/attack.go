@@ -31,8 +31,8 @@ const (
 // attack makes the victim's agent report an SSH brute-force attack.
 func (s *show) attack(ctx context.Context) error {
 	s.out.Linef("\n3. An attack becomes an alert")
-	s.say("Someone guesses root's password on %s. Its agent sends %d lines like this:", victimName, guesses)
-	after, err := s.sendLogins(ctx, guesses, "Failed")
+	s.say("Someone guesses root's password on %s. Its agent sends %d lines like this:", s.victim.host.Name, guesses)
+	after, err := s.sendLogins(ctx, guesses)
 	if err != nil {
 		return err
 	}
@@ -41,23 +41,24 @@ func (s *show) attack(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	last := s.showAlert(alerts)
+	last := alerts[len(alerts)-1]
+	s.say("ALERT at %s, level %d, rule %d: %s", last.Node, last.Level, last.RuleID, last.Description)
 	s.result.Alert = &Alert{Node: last.Node, Rule: fmt.Sprint(last.RuleID), Level: last.Level, Description: last.Description, After: after}
 	s.say("%d events sent, %d alerts written within %.0f ms. They are on %s's disk.", len(s.sent), len(alerts), after, last.Node)
 	return nil
 }
 
-// sendLogins makes the victim's agent send failed logins, and a last one with the given result.
+// sendLogins makes the victim's agent send failed logins.
 // It returns how long their node took to write the last alert.
-func (s *show) sendLogins(ctx context.Context, count int, lastResult string) (ms float64, err error) {
+func (s *show) sendLogins(ctx context.Context, count int) (ms float64, err error) {
 	alerts, err := poll.OpenTail(filepath.Join(s.victim.node.Load().Home, layout.AlertsJSON))
 	if err != nil {
 		return 0, err
 	}
 	defer alerts.Close()
 	began, line := time.Now(), ""
-	for _, result := range append(slices.Repeat([]string{"Failed"}, count-1), lastResult) {
-		line = fmt.Sprintf("%s %s sshd[4711]: %s password for root from %s port %d ssh2", began.Format(time.Stamp), victimName, result, attacker, 51000+len(s.sent))
+	for range count {
+		line = fmt.Sprintf("%s %s sshd[4711]: Failed password for root from %s port %d ssh2", began.Format(time.Stamp), s.victim.host.Name, attacker, 51000+len(s.sent))
 		s.sent = append(s.sent, line)
 		if !s.victim.line.Offer([]byte("1:/var/log/auth.log:" + line)) {
 			return 0, errors.New("the agent's buffer is full")
@@ -80,7 +81,7 @@ func (s *show) search(ctx context.Context) (alerts []client.Alert, err error) {
 	defer api.Close()
 	var found client.AlertList
 	err = poll.Until(ctx, 20*pollInterval, func() (bool, error) { // a node that has just returned may not answer yet
-		answer, err := api.ListAlerts(ctx, &client.ListAlertsParams{Query: attacker, Limit: 2 * len(s.sent)})
+		answer, err := api.ListAlerts(ctx, &client.ListAlertsParams{Query: "srcip:" + attacker, Limit: 2 * len(s.sent)})
 		if err == nil {
 			found = answer.Data
 		}
@@ -98,11 +99,4 @@ func (s *show) search(ctx context.Context) (alerts []client.Alert, err error) {
 		return nil, fmt.Errorf("the search finds %d alerts, for %d of the %d events", len(found.Items), len(alerts), len(s.sent))
 	}
 	return alerts, nil
-}
-
-// showAlert prints and returns the last of the alerts.
-func (s *show) showAlert(alerts []client.Alert) client.Alert {
-	last := alerts[len(alerts)-1]
-	s.say("ALERT at %s, level %d, rule %d: %s", last.Node, last.Level, last.RuleID, last.Description)
-	return last
 }

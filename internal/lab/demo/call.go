@@ -38,7 +38,7 @@ const module, function = "wazuh.agent", "restart_agents"
 func (s *show) call(ctx context.Context) error {
 	workers := s.fleet.Workers()
 	asked, owner := workers[0], workers[len(workers)-1]
-	at := slices.IndexFunc(s.agents[2:], func(a *liveAgent) bool { return a.node.Load() == owner }) // s.agents[1] has moved
+	at := slices.IndexFunc(s.agents[2:], func(a *liveAgent) bool { return a.node.Load() == owner && a != s.agents[silentHost] }) // s.agents[1] has moved
 	if at < 0 {
 		return fmt.Errorf("no agent reports to %s", owner.Name)
 	}

@@ -1,10 +1,11 @@
-// Package demo runs a cluster as local processes and tells one story: an attack becomes an
-// alert, the master dies, and nothing is lost. It checks each claim against the running nodes.
-// It then adds made-up data for each view of the web UI.
+// Package demo runs a cluster as local processes, with a made-up week in its homes. An attack
+// becomes an alert, the master dies, and nothing is lost; the demo checks each claim against the
+// running nodes. It then points to the break-in of the week.
 // On request it tours further features. The cluster keeps running for the user to try.
 package demo
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"testudo/api/client"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/stats"
+	"testudo/internal/lab/week"
 	"testudo/internal/platform/terminal"
 )
 
@@ -31,6 +33,7 @@ const (
 type Options struct {
 	Screen  *terminal.Screen
 	Workers int    // number of nodes besides the master, at least 2
+	Hosts   int    // number of hosts in the made-up firm; 0 for twelve a worker, and two more
 	Verbose bool   // print details, and the tour
 	Once    bool   // stop at the end; the tour then always runs, for a complete Result
 	Keep    bool   // don't delete the nodes' directories at the end
@@ -58,6 +61,7 @@ type Result struct {
 	Assigned  map[string]float64 `json:"assigned_ms"` // time until each worker knew of a group assigned on the master
 	Returned  float64            `json:"returned_ms"` // time from restarting the killed node until it had caught up
 	Takeover  *Takeover          `json:"takeover"`    // what happened when the master was killed
+	Week      *Week              `json:"week"`        // the made-up week
 	Took      float64            `json:"took_ms"`     // duration of the whole run
 	Homes     string             `json:"homes,omitempty"`
 }
@@ -67,11 +71,13 @@ type show struct {
 	o      Options
 	out    *terminal.Screen
 	fleet  *localcluster.Cluster
+	week   *week.Week
 	result Result
 	victim *liveAgent   // the agent of the attacked server
 	agents []*liveAgent // all agents
 	sent   []string     // the log lines of the attack
 
+	unsaved    map[string]*week.Share // by node
 	syslogPort int
 }
 
@@ -89,10 +95,18 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		}
 	}()
 	s.out.Linef("1. A cluster of %d nodes starts", o.Workers+1)
+	s.week, err = week.New(week.Options{Hosts: cmp.Or(o.Hosts, agentsEach*o.Workers+2), Seed: seed, End: began})
+	if err != nil {
+		return result, err
+	}
+	s.unsaved, err = s.raiseWeek(ctx)
+	if err != nil {
+		return result, fmt.Errorf("make up a week: %w", err)
+	}
 	s.detail("node1 invites the others with 'ctl invite', and each makes its home with 'join'.")
 	s.fleet, err = localcluster.New(ctx, localcluster.Options{
 		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, ClusterJSON: clusterJSON,
-		Cluster: clusterName, Prepare: s.prepare,
+		Cluster: clusterName, BeforeJoin: s.saveWeek, Prepare: s.prepare,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)
@@ -134,7 +148,7 @@ func (s *show) perform(ctx context.Context) error {
 		{"raise an alert", s.attack, false},
 		{"kill the master", s.killMaster, false},
 		{"count the alerts", s.recount, false},
-		{"furnish the page", s.furnish, false},
+		{"furnish the web UI", s.furnish, false},
 		{"change a rule", s.change, true},
 		{"move an agent", s.move, true},
 		{"assign a group", s.assign, true},
@@ -191,6 +205,16 @@ func (s *show) detail(format string, args ...any) {
 // login returns the settings for a client of a node's API.
 func (s *show) login(n *localcluster.Node) client.Config {
 	return client.Config{URL: n.APIURL(), CAFile: n.APICertificate(), User: localcluster.APIUser, Password: s.fleet.APIPassword()}
+}
+
+// withAPI calls use with a client of the master's API.
+func (s *show) withAPI(use func(*client.Client) error) error {
+	api, err := client.New(s.login(s.fleet.Master()))
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	return use(api)
 }
 
 func since(began time.Time) float64 { return stats.Milliseconds(time.Since(began)) }

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"testudo/api/client"
 	"testudo/internal/agents/db/agentreader"
 	"testudo/internal/agents/enrol/enrolment"
 	"testudo/internal/agents/enrol/enrolport"
@@ -18,6 +19,7 @@ import (
 	"testudo/internal/lab/fakeagent"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/poll"
+	"testudo/internal/lab/week"
 )
 
 // Enrolled describes the agent that got its key through a worker.
@@ -28,18 +30,18 @@ type Enrolled struct {
 	Known    map[string]float64 `json:"known_ms"`    // time from the request until the key was in each node's client.keys
 }
 
-const (
-	// victimName is the name of the attacked server.
-	victimName = "web-01"
-	// agentsEach is the number of other agents per worker.
-	agentsEach = 12
-)
+// agentsEach is the default number of hosts for each worker.
+const agentsEach = 12
 
 // enrol gets the victim's key through a worker, and waits until all nodes have it.
 func (s *show) enrol(ctx context.Context) error {
 	s.out.Linef("\n2. Agents connect")
+	if err := s.withAPI(func(api *client.Client) error { return week.CreateGroups(ctx, api) }); err != nil {
+		return err
+	}
+	victim := s.week.Hosts[0]
 	asked, began := s.fleet.Workers()[0], time.Now()
-	key, err := requestKey(ctx, asked, victimName)
+	key, err := requestKey(ctx, asked, victim)
 	if err != nil {
 		return err
 	}
@@ -52,34 +54,34 @@ func (s *show) enrol(ctx context.Context) error {
 		return err
 	}
 	s.result.Enrolled = e
-	s.say("The server %s enrols at %s as agent %s. After %.0f ms every node has its key.", victimName, asked.Name, key.Text, since(began))
+	s.say("The server %s enrols at %s as agent %s. After %.0f ms every node has its key.", victim.Name, asked.Name, key.Text, since(began))
 	s.victim, err = s.startAgent(ctx, key, s.fleet.Master())
 	return err
 }
 
 // requestKey enrols an agent at a node.
-func requestKey(ctx context.Context, n *localcluster.Node, name string) (agent.Key, error) {
+func requestKey(ctx context.Context, n *localcluster.Node, h *week.Host) (agent.Key, error) {
 	return enrolport.Enrol(ctx, enrolport.ClientConfig{
 		Address: n.EnrolAddress(),
 		CA:      filepath.Join(n.Home, layout.EnrolCertificate),
-		Request: enrolment.Request{Name: name, Version: "v4.7.5"},
+		Request: enrolment.Request{Name: h.Name, Version: "v" + agentVersion, Groups: []string{h.Group}},
 	})
 }
 
 // connect gives each worker its agents, and waits until the master lists all as active.
 func (s *show) connect(ctx context.Context) error {
 	master, workers := s.fleet.Master(), s.fleet.Workers()
-	for i := range agentsEach * len(workers) {
-		key, err := requestKey(ctx, master, fmt.Sprintf("host-%02d", i+1))
-		if err == nil {
-			_, err = s.startAgent(ctx, key, workers[i%len(workers)])
-		}
-		if err != nil {
+	keys, err := week.Enrol(ctx, master.Home, s.week.Hosts[1:len(s.week.Hosts)-1]) // the last one enrols later
+	if err != nil {
+		return err
+	}
+	for i, key := range keys {
+		if _, err := s.startAgent(ctx, key, workers[i%len(workers)]); err != nil {
 			return err
 		}
 	}
 	began := time.Now()
-	err := poll.Until(ctx, pollInterval, func() (bool, error) {
+	err = poll.Until(ctx, pollInterval, func() (bool, error) {
 		listed, err := listAgents(ctx, master)
 		clear(s.result.Agents)
 		for _, a := range s.agents {
@@ -141,6 +143,7 @@ type liveAgent struct {
 	model         *agentmodel.Agent
 	line          *fakeagent.Agent
 	key           agent.Key
+	host          *week.Host
 	stop          func()
 	nodes         []*localcluster.Node
 	node          atomic.Pointer[localcluster.Node] // node of the latest connection
@@ -150,12 +153,15 @@ type liveAgent struct {
 // startAgent runs an agent that tries the node first, and then all others.
 func (s *show) startAgent(ctx context.Context, key agent.Key, first *localcluster.Node) (a *liveAgent, err error) {
 	at := slices.Index(s.fleet.Nodes(), first)
-	a = &liveAgent{key: key, nodes: slices.Concat(s.fleet.Nodes()[at:], s.fleet.Nodes()[:at])}
-	c := fakeagent.Config{Key: key, RetryInterval: 100 * time.Millisecond, Retries: 1, Watcher: a}
+	a = &liveAgent{key: key, host: s.week.Hosts[key.ID-1], nodes: slices.Concat(s.fleet.Nodes()[at:], s.fleet.Nodes()[:at])}
+	c := fakeagent.Config{Key: key, Version: "v" + agentVersion, RetryInterval: 100 * time.Millisecond, Retries: 1, Watcher: a}
+	if a.host.IsWindows() {
+		c.System = s.windowsOf(a.host).System()
+	}
 	for _, n := range a.nodes {
 		c.Servers = append(c.Servers, fakeagent.Server{Address: n.AgentAddress()})
 	}
-	if a.model, err = agentmodel.NewAgent(c, tablesOf(key)); err != nil {
+	if a.model, err = agentmodel.NewAgent(c, s.tablesOf(a.host)); err != nil {
 		return nil, err
 	}
 	a.line = a.model.Line

@@ -3,26 +3,32 @@ package demo
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"testudo/api/client"
-	"testudo/internal/analysis/input/source"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mockfeed"
 	"testudo/internal/lab/poll"
+	"testudo/internal/lab/week"
 )
 
 const (
 	// clusterName stands at the top of every view of the web UI.
 	clusterName = "made-up-demo"
-	// noisyName is the host whose alerts get a silence.
-	noisyName = "host-03"
+	// wholeWeek is the start of a search that covers the made-up week.
+	wholeWeek = "8d"
+	// maxClosed is the number of groups that one action closes at most.
+	maxClosed = 1000
+	// silentHost is the index of the host whose agent stops.
+	silentHost = 5
 	// apiInterval keeps polls below the API's limit of requests.
 	apiInterval = 500 * time.Millisecond
 )
@@ -42,9 +48,12 @@ const syslogOverrides = `ossec.conf: |
   </remote>
 `
 
-// prepare gives a node the settings that furnish needs. One node takes syslog, at the UDP port with
+// prepare gives a node its week, and the settings that furnish needs. One node takes syslog, at the UDP port with
 // the number of its enrolment port.
 func (s *show) prepare(n *localcluster.Node) error {
+	if err := s.saveWeek(n); err != nil {
+		return err
+	}
 	path := filepath.Join(n.Home, layout.Overrides)
 	text, _ := os.ReadFile(path) // only some nodes have the file
 	text = append(text, sourceOverrides...)
@@ -58,39 +67,43 @@ func (s *show) prepare(n *localcluster.Node) error {
 // furnish gives each view of the web UI something to show, through the ports and commands that
 // real hosts and operators use.
 func (s *show) furnish(ctx context.Context) error {
-	s.out.Linef("\n6. More for the page. All hosts, logs and vulnerabilities in this demo are made up")
-	api, err := client.New(s.login(s.fleet.Master()))
-	if err != nil {
-		return err
-	}
-	defer api.Close()
-	s.sendProductLogs()
-	s.sendProductLogs() // a user's first sudo has a rule of its own
+	s.out.Linef("\n6. A made-up week. Its hosts, logs and vulnerabilities don't exist")
+	s.say("The shipped rules have raised %d alerts for %d hosts: office hours, a patch day, bots.", s.result.Week.Alerts, s.result.Week.Hosts)
+	s.sendRoutine()
 	for _, a := range s.agents {
+		a.line.KeepAlive() // one that has moved is pending until then
 		a.model.Synchronise()
-		for _, message := range policyScan(a.key.Name) {
-			a.line.Offer([]byte(message))
-		}
+		a.offer(a.host.PolicyScan(time.Now()))
 	}
-	s.say("nginx, PostgreSQL, Okta, CloudTrail and a firewall send logs; agents send their inventory.")
-	for _, step := range []func(context.Context, *client.Client) error{s.runFirewall, s.importFeeds, s.addGroup, s.workInbox} {
-		if err := step(ctx, api); err != nil {
+	return s.withAPI(func(api *client.Client) error {
+		if err := s.showBreakIn(ctx, api); err != nil {
 			return err
 		}
-	}
-	if err := awaitFirewall(ctx, api, source.Silent); err != nil {
-		return err
-	}
-	s.say("The firewall %s falls silent. 'status' warns: here after 2 s, by default after 15 min.", firewallName)
-	return nil
+		steps, running := errgroup.WithContext(ctx)
+		for _, step := range []func(context.Context, *client.Client) error{s.runFirewall, s.importFeeds, s.workInbox} {
+			steps.Go(func() error { return step(running, api) })
+		}
+		if err := steps.Wait(); err != nil {
+			return err
+		}
+		silent := s.agents[silentHost]
+		silent.stop()
+		s.say("%s on the web servers is the first thing to patch. %s is half blind.", advisories[0].Package, s.week.HalfBlind().Name)
+		s.say("The agent of %s stops, and the firewall %s falls silent.", silent.host.Name, firewallName)
+		return nil
+	})
 }
 
-// importFeeds imports the advisories, accepts one, and waits for the most urgent finding.
+// importFeeds imports the advisories, waits until all hosts are scanned, and accepts one finding.
 func (s *show) importFeeds(ctx context.Context, api *client.Client) error {
 	command := []string{"vulnerabilities", "import"}
-	for name, write := range map[string]func(io.Writer, []mockfeed.Advisory) error{"osv.zip": mockfeed.WriteOSV, "kev.json": mockfeed.WriteKEV} {
+	for name, write := range map[string]func(io.Writer) error{
+		"osv.zip":     func(w io.Writer) error { return mockfeed.WriteOSV(w, debianFeed()) },
+		"kev.json":    func(w io.Writer) error { return mockfeed.WriteKEV(w, advisories) },
+		"windows.zip": func(w io.Writer) error { return mockfeed.WriteWindows(w, s.week.End.UTC()) },
+	} {
 		var content bytes.Buffer
-		if err := write(&content, advisories); err != nil {
+		if err := write(&content); err != nil {
 			return err
 		}
 		path := filepath.Join(s.fleet.Dir(), "made-up-"+name)
@@ -102,15 +115,16 @@ func (s *show) importFeeds(ctx context.Context, api *client.Client) error {
 	if _, err := s.fleet.Master().Run(ctx, "", command...); err != nil {
 		return err
 	}
-	urgent := advisories[0]
 	err := poll.Until(ctx, apiInterval, func() (bool, error) {
-		answer, err := api.Do(ctx, http.MethodGet, "/vulnerabilities/findings", "", nil)
-		return bytes.Contains(answer, []byte(urgent.CVE)), err
+		answer, err := api.ListFindings(ctx, nil)
+		if err != nil {
+			return false, err
+		}
+		return answer.Data.Covered == len(s.week.Hosts), nil
 	})
 	if err != nil {
 		return err
 	}
-	s.say("A feed of advisories arrives. %s on %s is the first thing to patch.", urgent.Package, victimName)
 	_, err = api.AcceptFindings(ctx, nil, client.NewAcceptance{
 		Cve:     acceptedCVE,
 		Reason:  "Made up: it waits for the next maintenance.",
@@ -119,50 +133,35 @@ func (s *show) importFeeds(ctx context.Context, api *client.Client) error {
 	return err
 }
 
-// addGroup puts the two named servers into a group.
-func (s *show) addGroup(ctx context.Context, api *client.Client) error {
-	const group = "shop"
-	if _, err := api.CreateGroup(ctx, nil, client.CreateGroupBody{GroupID: group}); err != nil {
-		return err
-	}
-	for _, name := range []string{victimName, lastName} {
-		if _, err := api.AddAgentToGroup(ctx, s.agentNamed(name).key.Text, group, nil); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// workInbox does an analyst's work: it takes the break-in, closes a scan, and silences a backup job.
+// workInbox does some of an administrator's work. It leaves the break-in to the user.
 func (s *show) workInbox(ctx context.Context, api *client.Client) error {
-	const reason = "Made up: the backup job."
-	if _, err := triage(ctx, api, attacker+" level:12", "take", "Made up: root's password is being changed."); err != nil {
+	if err := closeAll(ctx, api, "rule:(2902 or 61138)", "Made up: the patch day."); err != nil {
 		return err
 	}
-	if _, err := triage(ctx, api, "rule:31103", "close", "Made up: our own scanner."); err != nil {
+	if err := closeAll(ctx, api, "rule:(5701 or 31508)", "Made up: our own scanner."); err != nil {
 		return err
 	}
-	noise, err := triage(ctx, api, "rule:5402 agent:"+noisyName, "close", reason)
+	backups, err := api.ListAlerts(ctx, &client.ListAlertsParams{Query: "rule:5402 user:" + week.BackupAccount, Since: wholeWeek, Limit: 1})
 	if err != nil {
 		return err
 	}
-	_, err = api.AddSilence(ctx, nil, client.NewSilence{Alert: noise.Latest, Reason: reason, Expires: "7d"})
+	if len(backups.Data.Items) == 0 {
+		return errors.New("the search finds no alert of the backup job")
+	}
+	_, err = api.AddSilence(ctx, nil, client.NewSilence{Alert: backups.Data.Items[0].Reference, Reason: "Made up: the backup job.", Expires: "7d"})
 	return err
 }
 
-// triage waits for a group of alerts that matches a query, and acts on it.
-func triage(ctx context.Context, api *client.Client, query, action, text string) (group client.AlertGroup, err error) {
-	err = poll.Until(ctx, apiInterval, func() (bool, error) {
-		answer, err := api.GroupAlerts(ctx, &client.GroupAlertsParams{Query: query, State: "open"})
-		if err != nil || len(answer.Data.Groups) == 0 {
-			return false, err
-		}
-		group = answer.Data.Groups[0]
-		return true, nil
-	})
+// closeAll closes the groups of alerts that match a query, in one action.
+func closeAll(ctx context.Context, api *client.Client, query, note string) error {
+	answer, err := api.GroupAlerts(ctx, &client.GroupAlertsParams{Query: query, Since: wholeWeek, State: "open", Limit: maxClosed})
 	if err != nil {
-		return group, err
+		return err
 	}
-	_, err = api.TriageAlerts(ctx, nil, client.InboxRequest{Action: action, Text: text, Tickets: []string{group.Inbox.Ticket}})
-	return group, err
+	request := client.InboxRequest{Action: "close", Text: note}
+	for _, group := range answer.Data.Groups {
+		request.Tickets = append(request.Tickets, group.Inbox.Ticket)
+	}
+	_, err = api.TriageAlerts(ctx, nil, request)
+	return err
 }

@@ -18,14 +18,14 @@ const restartAfter = 3 * time.Second
 // invite ends the story with things to try, and the web UI's address and password.
 func (s *show) invite() {
 	if s.o.Once {
-		s.out.Linef("\nWithout --once, the cluster keeps running and has a page.")
+		s.out.Linef("\nWithout --once, the cluster keeps running and has a web UI.")
 		return
 	}
 	master, command := s.fleet.Master(), s.shortCommand()
 	s.out.Linef("\nThe cluster runs until Ctrl-C. Try in another terminal:")
 	s.say("export TESTUDO_HOME=%s", master.Home)
 	s.say("%s status", command)
-	s.say("%s alerts list %s", command, attacker)
+	s.say("%s alerts list user:%s --since 7d", command, s.week.BreakIn.Account)
 	s.say("kill -9 %d    # the master again; the demo restarts it", master.PID())
 	s.detail("%s agents list", command)
 	s.detail("%s enrol --server %s --name my-agent", command, master.EnrolAddress())
@@ -33,7 +33,7 @@ func (s *show) invite() {
 	if s.result.Web != nil {
 		s.detail("%s", s.result.Web.Curl)
 	}
-	s.out.Linef("\nOr open the page, and accept its self-signed certificate:")
+	s.out.Linef("\nOr open the web UI, and accept its self-signed certificate:")
 	s.say("%s/   user %s   password %s", master.APIURL(), localcluster.APIUser, s.fleet.APIPassword())
 }
 
@@ -54,7 +54,7 @@ func (s *show) keepRunning(ctx context.Context) {
 	for _, n := range s.fleet.Nodes() {
 		tasks.Go(func() { s.supervise(ctx, n) })
 	}
-	tasks.Go(func() { poll.Every(ctx, logInterval, s.sendProductLogs) })
+	tasks.Go(func() { poll.Every(ctx, routineInterval, s.sendRoutine) })
 	last := s.fleet.Master()
 	poll.Every(ctx, 250*time.Millisecond, func() {
 		if master, err := s.fleet.WaitMaster(ctx); err == nil && master != last {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/localcluster"
+	"testudo/internal/lab/week"
 	"testudo/internal/platform/sorted"
 )
 
@@ -27,12 +28,11 @@ type Failover struct {
 	Away    float64        `json:"away_ms"` // time from the kill until another node accepted the agent
 }
 
-const (
-	// lastName is the name of the agent that enrols just before the master dies.
-	lastName = "db-01"
-	// laterGuesses is the number of logins after the kill. The last one succeeds.
-	laterGuesses = 92
-)
+// laterGuesses is the number of failed logins after the kill.
+const laterGuesses = 92
+
+// lastHost returns the host that enrols just before the master dies.
+func (s *show) lastHost() *week.Host { return s.week.Hosts[len(s.week.Hosts)-1] }
 
 // killMaster enrols an agent at the master and kills the master at once. The attack goes on.
 func (s *show) killMaster(ctx context.Context) error {
@@ -41,8 +41,9 @@ func (s *show) killMaster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.say("The server %s gets its key from %s. An instant later: kill -9 %d", lastName, old.Name, old.PID())
-	key, err := requestKey(ctx, old, lastName)
+	last := s.lastHost()
+	s.say("The host %s gets its key from %s. An instant later: kill -9 %d", last.Name, old.Name, old.PID())
+	key, err := requestKey(ctx, old, last)
 	if err != nil {
 		return err
 	}
@@ -57,8 +58,8 @@ func (s *show) killMaster(ctx context.Context) error {
 		return err
 	}
 	s.result.Failover = &Failover{Arrived: map[string]int{}, Away: since(killed)}
-	s.say("After %.0f ms %s reports to %s, and the attacker makes %d more guesses.", since(killed), victimName, s.victim.node.Load().Name, laterGuesses)
-	if _, err := s.sendLogins(ctx, laterGuesses, "Accepted"); err != nil {
+	s.say("After %.0f ms %s reports to %s, and the attacker makes %d more guesses.", since(killed), s.victim.host.Name, s.victim.node.Load().Name, laterGuesses)
+	if _, err := s.sendLogins(ctx, laterGuesses); err != nil {
 		return err
 	}
 	master, err := s.fleet.WaitMaster(ctx)
@@ -107,9 +108,7 @@ func (s *show) recount(ctx context.Context) error {
 		places = append(places, fmt.Sprintf("%d at %s", f.Arrived[node], node))
 	}
 	s.say("%d events sent, %d alerts found by one search: %s. None twice.", f.Sent, len(alerts), strings.Join(places, ", "))
-	s.say("The last one says that the attacker got in:")
-	s.showAlert(alerts)
-	s.say("%s has connected with the key that the dead master gave it.", lastName)
+	s.say("%s has connected with the key that the dead master gave it.", s.lastHost().Name)
 	s.say("A crash loses no event that a node has read; it can lose those still on their way.")
 	return nil
 }

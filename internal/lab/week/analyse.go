@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"time"
 
-	"testudo/internal/agents/db/agenttable"
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
 	"testudo/internal/analysis/module/builtin"
@@ -24,9 +23,7 @@ func (w *Week) analyse(ctx context.Context, judged func(*Host, *event.Event, *ev
 		return fmt.Errorf("load the shipped rules: %w", err)
 	}
 	defer rules.Close()
-	database := new(agenttable.Memory)
-	defer database.Close()
-	env := module.Env{Database: database, Sender: nowhere{}, Log: slog.New(slog.DiscardHandler)}
+	env := module.Env{Database: emptyDatabase{}, Sender: nowhere{}, Log: slog.New(slog.DiscardHandler)}
 	modules := builtin.New(builtin.Options{Env: env, Settings: settings}).Worker()
 	worker := rules.Worker()
 
@@ -76,3 +73,11 @@ func shippedEngine(settings *config.Analysis) (*engine.Engine, error) {
 type nowhere struct{}
 
 func (nowhere) Send(module.Socket, string) {}
+
+// emptyDatabase is a module.Database that knows nothing. That is true for each host's only policy
+// scan, and changed files come with their old attributes.
+type emptyDatabase struct{}
+
+func (emptyDatabase) Query(context.Context, string) (string, error) { return "ok not found", nil }
+
+func (emptyDatabase) Post(context.Context, string) error { return nil }

@@ -42,12 +42,12 @@ const (
 // Host is a machine with an agent.
 type Host struct {
 	ID      string // such as "001"
+	Number  int    // the id as a number
 	Name    string // such as "web-01"
 	Role    Role
 	Address string
 	Group   string // one of Groups
 
-	number  int    // the id as a number
 	results []bool // for each check of its policy, whether it passes
 }
 
@@ -74,11 +74,11 @@ func newHosts(count int) []*Host {
 		numbers[role]++
 		h := &Host{
 			ID:      fmt.Sprintf("%03d", i+1),
+			Number:  i + 1,
 			Name:    fmt.Sprintf("%s-%02d", role, numbers[role]),
 			Role:    role,
 			Address: fmt.Sprintf("10.20.%d.%d", 1+i/200, 11+i%200),
 			Group:   "servers",
-			number:  i + 1,
 		}
 		switch {
 		case h.IsWindows():

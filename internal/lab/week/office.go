@@ -46,7 +46,7 @@ func (w *Week) addOfficeHours() {
 // BackupAccount runs the nightly backup on the servers, with sudo.
 const BackupAccount = "backup-job"
 
-func clerkOf(desktop *Host) string { return fmt.Sprint("clerk-", desktop.number) }
+func clerkOf(desktop *Host) string { return fmt.Sprint("clerk-", desktop.Number) }
 
 // addDesktopDay adds a clerk's logons, some after a typing error.
 func (w *Week) addDesktopDay(day time.Time, h *Host) {

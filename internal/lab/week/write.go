@@ -23,22 +23,38 @@ const (
 	Manager = "made-up"
 )
 
-// HomeOf returns the index of the home in which Write puts a host's alerts.
-func HomeOf(h *Host, homes int) int { return (h.number - 1) % homes }
-
 // Write raises the week's alerts, writes them into one or more homes, and returns their number.
-// It fails, and writes nothing, if a home has alerts already: made-up ones never mix with real ones.
-func (w *Week) Write(ctx context.Context, homes ...Home) (alerts int, err error) {
-	techniques, err := mitre.Load(ctx, "")
-	if err != nil {
-		return 0, err
-	}
-	stores := make([]*store, len(homes))
-	for i, home := range homes {
+// It fails, and writes nothing, if a home has alerts already.
+func (w *Week) Write(ctx context.Context, homes ...Home) (int, error) {
+	for _, home := range homes {
 		if err := checkEmpty(home.Dir); err != nil {
 			return 0, err
 		}
-		stores[i] = &store{days: map[int][]byte{}, renderer: alert.New(alert.Options{
+	}
+	shares, err := w.Raise(ctx, homes...)
+	if err != nil {
+		return 0, err
+	}
+	alerts := 0
+	for i, share := range shares {
+		if err := share.Save(homes[i].Dir); err != nil {
+			return 0, err
+		}
+		alerts += share.Count
+	}
+	return alerts, nil
+}
+
+// Raise returns the alerts for each of the homes, which needn't exist yet. The hosts take turns
+// among the homes.
+func (w *Week) Raise(ctx context.Context, homes ...Home) ([]*Share, error) {
+	techniques, err := mitre.Load(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	shares := make([]*Share, len(homes))
+	for i, home := range homes {
+		shares[i] = &Share{days: map[int][]byte{}, renderer: alert.New(alert.Options{
 			Manager:    Manager,
 			Cluster:    &alert.Cluster{Name: home.Cluster, Node: home.Node},
 			LogLevel:   alertLevel,
@@ -52,20 +68,11 @@ func (w *Week) Write(ctx context.Context, homes ...Home) (alerts int, err error)
 		labels[h] = alert.NewLabels([]alert.Label{{Key: "_agent_ip", Value: h.Address, Internal: true}}, false)
 	}
 	err = w.analyse(ctx, func(h *Host, e *event.Event, v *event.Verdict) {
-		if s := stores[HomeOf(h, len(homes))]; s.renderer.IsAlert(v.Rule) {
+		if s := shares[(h.Number-1)%len(homes)]; s.renderer.IsAlert(v.Rule) {
 			s.add(e, v, labels[h])
-			alerts++
 		}
 	})
-	if err != nil {
-		return 0, err
-	}
-	for i, s := range stores {
-		if err := s.save(homes[i].Dir); err != nil {
-			return 0, fmt.Errorf("write the made-up week: %w", err)
-		}
-	}
-	return alerts, nil
+	return shares, err
 }
 
 // checkEmpty returns an error if a home has a file of alerts that isn't empty.
@@ -80,21 +87,29 @@ func checkEmpty(home string) error {
 	return nil
 }
 
-// store holds the alerts of one home.
-type store struct {
+// Share holds the alerts of one home.
+type Share struct {
+	Count int
+
 	renderer *alert.Renderer
 	days     map[int][]byte // the content of each day's file
 	line     []byte
 }
 
-func (s *store) add(e *event.Event, v *event.Verdict, labels *alert.Labels) {
+func (s *Share) add(e *event.Event, v *event.Verdict, labels *alert.Labels) {
 	day := dayfile.DayOf(e.Received)
 	line, gap := s.renderer.AppendJSON(s.line[:0], e, v, labels, alert.Alert)
 	s.line = append(alert.InsertPosition(line, gap, int64(len(s.days[day]))), '\n')
 	s.days[day] = append(s.days[day], s.line...)
+	s.Count++
 }
 
-func (s *store) save(home string) error {
+// Save writes the alerts into the home of a node that isn't running. It fails if the home has alerts
+// already, so that made-up ones never mix with real ones.
+func (s *Share) Save(home string) error {
+	if err := checkEmpty(home); err != nil {
+		return err
+	}
 	for day, content := range s.days {
 		path := filepath.Join(home, dayfile.AlertsJSON.Dir, dayfile.AlertsJSON.Name(dayfile.ID{Day: day}))
 		if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {

@@ -9,7 +9,7 @@ import (
 // every installation has. The gaps of the inbox come with its history instead.
 var remark = lazyregexp.New(`come from the (bucket|indexer|indexer, because it has no files)\.$|` +
 	`^(The inbox may lack|If alerts in the bucket have|There is no fix yet for|Snaps and language packages|The feeds for RPM systems) |` +
-	`^On Amazon Linux 2023, install `)
+	`^Only Windows itself is scanned|^On Amazon Linux 2023, install `)
 
 // splitNotes divides the notes of an answer. The API gives them as plain sentences, so one that is
 // unknown here counts as a gap.
