@@ -120,7 +120,7 @@ func (s *show) importFeeds(ctx context.Context, api *client.Client) error {
 		if err != nil {
 			return false, err
 		}
-		return answer.Data.Covered == len(s.week.Hosts), nil
+		return answer.Data.Covered == len(s.week.Hosts) && len(answer.Data.Lacks) == 0, nil
 	})
 	if err != nil {
 		return err
