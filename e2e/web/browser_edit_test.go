@@ -89,7 +89,7 @@ func assignByKeyboard(b *tab) {
 	checkBothLayouts(b, "group-new")
 	tabTo(b, "main [name=name]")
 	b.press("web" + kb.Enter)
-	b.sees("h1", "Group web")
+	b.sees("h1", "Agent group web")
 	enterOn(b, `a[href$="web/add"]`)
 	b.sees("h1", "Add agents to web")
 	enterOn(b, "[data-tick-all]")

@@ -79,6 +79,10 @@ func everyView(b *tab) {
 		{"rules", "/page/rules", "local_rules.xml"},
 		{"nodes", "/page/nodes", "worker1"},
 		{"node", "/page/nodes/worker1", "worker1"},
+		{"help", "/page/help/", "Glossary"},
+		{"help-search", "/page/help/?q=spool", "sections"},
+		{"help-page", "/page/help/coverage.md", "Find the blind spots"},
+		{"help-tables", "/page/help/reference/settings.md", "Settings"},
 	}, 3) {
 		b.resize(1280)
 		b.setScheme("light")

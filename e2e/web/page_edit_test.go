@@ -123,7 +123,9 @@ func testEditEachKind(t *testing.T, o *office, admin *siteUser) {
 		{"list", "etc/lists/own", "a:1\nb:2\n", "b:2", "b:2:3", "<list>etc/lists/own</list>"},
 	} {
 		editor := admin.get("/page/rules/new?name=own&kind=" + c.kind)
-		refused := admin.edit(editor, "check", "", strings.Replace(c.text, c.good, c.bad, 1))
+		example := editor.found(editorText)
+		expectView(t, admin.edit(editor, "check"), 200, "not saved yet", "An example to change", "!Line ", "!The mistake")
+		refused := admin.edit(editor, "check", example, strings.Replace(c.text, c.good, c.bad, 1))
 		expectView(t, refused, 200, "Correct the mistake", "Line 2: ", "!not saved yet")
 		checked := admin.edit(refused, "check", c.bad, c.good)
 		expectView(t, checked, 200, "not saved yet", c.warning)
@@ -223,7 +225,7 @@ func testEditRaces(t *testing.T, o *office) {
 func testGroupViews(t *testing.T, o *office, admin, owner *siteUser) {
 	const web = "/page/groups/web"
 	from := admin.get("/page/groups")
-	expectView(t, admin.post(from, "/page/groups", url.Values{"name": {"web"}}), 200, "Group web", "has no agents")
+	expectView(t, admin.post(from, "/page/groups", url.Values{"name": {"web"}}), 200, "Agent group web", "has no agents")
 	expectView(t, admin.post(from, "/page/groups", url.Values{"name": {"web"}}), 200, "No group was added")
 	expectView(t, admin.post(from, "/page/groups", url.Values{"name": {"a b"}}), 200, "No group was added")
 	for _, ids := range [][]string{nil, {""}, {"all"}} {

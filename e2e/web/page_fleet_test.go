@@ -156,7 +156,7 @@ func testAcceptanceForms(t *testing.T, o *office, admin *siteUser) {
 	expectView(t, limited.post(form, accept, values), 200, "Nothing was saved", "Name one of your agents")
 	values.Set("group", "web")
 	saved := limited.post(form, accept, values)
-	expectView(t, saved, 200, "is saved", "Group web ="+hostile+" webmaster", "Revoke")
+	expectView(t, saved, 200, "is saved", "Agent group web ="+hostile+" webmaster", "Revoke")
 	expectView(t, limited.get(updatesView), 200, "1 update,", "1 accepted")
 	expectView(t, limited.get(updatesView+"/findings?q="+cve), 200, "Accepted by webmaster")
 	export := limited.get(saved.link("CSV")).html

@@ -80,7 +80,7 @@ func saving(draft view, reason string) url.Values {
 
 var savedFile = regexp.MustCompile(`It is in etc/rules/(\S+)\. `)
 
-// waitUntilLoaded waits until the page of worker1, which analyses the events, confirms an exception.
+// waitUntilLoaded waits until the page of worker1, which analyses the events, confirms a silence.
 func (o *office) waitUntilLoaded(t *testing.T, onWorker *siteUser, path string, saved view) (file string) {
 	t.Helper()
 	m := savedFile.FindStringSubmatch(saved.text())
@@ -164,7 +164,7 @@ func TestPage_Silence(t *testing.T) {
 		files[o.waitUntilLoaded(t, admin, k.path, k.saved)] = true
 	}
 	if len(files) != len(kinds) {
-		t.Errorf("the exceptions share files: %v", files)
+		t.Errorf("the silences share files: %v", files)
 	}
 	for _, k := range kinds {
 		if got := o.raised(k.same...); slices.Contains(got, k.rule) {
@@ -200,7 +200,7 @@ func testSilenceForm(t *testing.T, o *office, admin *siteUser) {
 	addUser(o.api, "watcher", `{"actions":["agent:read","rules:read"],"resources":["agent:id:*","rule:file:*"],"effect":"allow"}`)
 	watcher := visit(t, o.Master(), "watcher", sitePassword)
 	expectView(t, watcher.post(watcher.get("/page/agents"), path, saving(draft, "mine")), 403, "rules:update")
-	expectView(t, admin.get(path+"?saved=nothing.xml"), 200, "There is no such exception")
+	expectView(t, admin.get(path+"?saved=nothing.xml"), 200, "There is no such silence")
 
 	file := o.waitUntilLoaded(t, admin, path, admin.post(draft, path, saving(draft, `<A> & $(srcip) \ our scanner`)))
 	expectView(t, admin.get("/page/rules/900001"), 200, `5710: ‹A› & ＄(srcip) \ our scanner`, "!&amp;")
@@ -215,5 +215,5 @@ func testSilenceForm(t *testing.T, o *office, admin *siteUser) {
 	}
 	expectView(t, admin.get(path), 200, "no longer raises this alert", "rule 900001 takes this event instead", "!Save")
 	o.api.Must(http.MethodDelete, "/rules/files/"+file, "")
-	o.Wait("deleting the file undoes the exception", func() bool { return len(o.raised(sshFailure("bob", scanner))) == 1 })
+	o.Wait("deleting the file undoes the silence", func() bool { return len(o.raised(sshFailure("bob", scanner))) == 1 })
 }

@@ -103,8 +103,8 @@ var clusterStates = []struct {
 		"/":                  {"The cluster works. One thing needs attention.", "mgr-03 is 4 files behind the master", "testudo doctor mgr-03"},
 		"/page/nodes":        {"mgr-03 needs attention.", "1 thing to do"},
 		"/page/nodes/mgr-03": {"mgr-03 is 4 files behind the master. What to do", "etc/lists/blocked 14 kB"},
-		"/page/groups":       {"Two files are out of date on mgr-03.", "merged.mg Behind on mgr-03"},
-		"/page/rules":        {"blocked Behind on mgr-03"},
+		"/page/groups":       {"Two files are out of date on mgr-03.", "merged.mg Out of sync on mgr-03"},
+		"/page/rules":        {"blocked Out of sync on mgr-03"},
 	}},
 	{"broken files", func(w *world) {
 		breakFile(w, 1, "<descr>", "Invalid option")
@@ -161,7 +161,7 @@ var clusterStates = []struct {
 		"/":                  {"mgr-03 is down. The master lost contact with it 1 h ago. The other two nodes are connected.", "testudo ctl forget mgr-03", "count as active"},
 		"/page/nodes":        {"mgr-03 Worker Down no data"},
 		"/page/nodes/mgr-03": {"What the master logged about it", "ERROR: reset", "known to lack", "!Agents 0"},
-		"/page/rules":        {"the same on all connected nodes", "Behind on mgr-03 That node is down."},
+		"/page/rules":        {"the same on all connected nodes", "Out of sync on mgr-03 That node is down."},
 	}},
 	{"peers are refused", func(w *world) {
 		w.cluster.Nodes[2] = clusterview.Node{Name: "mgr-03", State: health.Refused, Since: hourAgo()}
@@ -181,7 +181,7 @@ var clusterStates = []struct {
 		"/page/nodes/mgr-03": {"mgr-03 may or may not work."},
 	}},
 	{"an elected master", func(w *world) { elect(w) }, map[string][]string{
-		"/": {"mgr-01 is the master, in term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Well", "!ossec.conf"},
+		"/": {"mgr-01 is the master, in election term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Well", "!ossec.conf"},
 	}},
 	{"members of the election are down", func(w *world) { elect(w, "mgr-03", "site-c"); loseWorker(w) }, map[string][]string{
 		"/": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "The standby site-c (192.0.2.9:1516) doesn't answer"},
@@ -285,7 +285,7 @@ func TestViews_ObeyPermissions(t *testing.T) {
 	v.get("/page/nodes").expect(200, "other nodes, which you may not see", "!mgr-01", "!mgr-03", "!indexer")
 	v.get("/page/nodes/mgr-02").expect(200, "!mgr-01")
 	v.get("/page/nodes/mgr-01").expect(403)
-	v.get("/page/rules").expect(200, "blocked Behind on another node", "!mgr-03", "!local.xml", "!secret")
+	v.get("/page/rules").expect(200, "blocked Out of sync on another node", "!mgr-03", "!local.xml", "!secret")
 	v.get("/page/groups").expect(200, "default", "!web", "!secret")
 
 	v = troubled(`{"rbac_mode":"black","rules:read":{"rule:file:local.xml":"deny"},"group:read":{"group:id:web":"deny"}}`)

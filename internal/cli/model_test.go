@@ -46,6 +46,8 @@ func TestHelpFits(t *testing.T) {
 func TestSuggestions(t *testing.T) {
 	for line, want := range map[string]string{
 		"stauts":            "stauts; did you mean status?\nSee testudo --help.",
+		"search root":       "did you mean alerts list?",
+		"bench serach":      "did you mean search?",
 		"why":               "did you mean doctor?",
 		"start":             "did you mean node?",
 		"agents remvoe x":   "did you mean remove?\nSee testudo agents --help.",

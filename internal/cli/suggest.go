@@ -30,6 +30,16 @@ var synonyms = map[string]string{
 	"inventory": "fleet",
 }
 
+// tasks maps words for everyday tasks to the commands that do them. Without it, "search"
+// would lead to the benchmark of that name.
+var tasks = map[string]string{
+	"search": "alerts list",
+	"find":   "alerts list",
+	"query":  "alerts list",
+	"grep":   "alerts list",
+	"tail":   "alerts follow",
+}
+
 // withSuggestion returns the text of a parse error about an unknown command or flag,
 // with our own "did you mean" suggestion in place of kong's. Kong suggests unrelated
 // short flags, and doesn't search nested subcommands.
@@ -63,6 +73,9 @@ func withSuggestion(parseErr *kong.ParseError) string {
 // similarVerbs returns the subcommands of verb, at any depth, whose names resemble word
 // or are a synonym for it.
 func similarVerbs(verb *kong.Node, word string) (similar []string) {
+	if path, isTask := tasks[word]; isTask && verb.Parent == nil {
+		return []string{path}
+	}
 	var names []string
 	paths := map[string][]string{}
 	for _, child := range visibleVerbs(verb) {

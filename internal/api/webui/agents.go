@@ -92,7 +92,7 @@ var (
 		{Name: "Any"}, {Value: "active", Name: "Active"}, {Value: "disconnected", Name: "Disconnected"},
 		{Value: "never_connected", Name: "Never connected"}, {Value: "pending", Name: "Pending"},
 	}
-	configOptions = []option{{Name: "Any"}, {Value: "synced", Name: "In sync"}, {Value: "behind", Name: "Behind"}}
+	configOptions = []option{{Name: "Any"}, {Value: "synced", Name: "In sync"}, {Value: "behind", Name: "Out of sync"}}
 
 	// sortFields maps the page's names of columns to the API's.
 	sortFields = map[string]string{"name": "name", "state": "status", "seen": "lastKeepAlive", "node": "node_name", "id": "id"}

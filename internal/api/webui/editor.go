@@ -92,7 +92,11 @@ func (h *Handler) edit(r *request, file string, p *editorPage) (c content, err e
 	}
 	c = content{template: "editor", title: path.Base(file), data: p, still: true}
 	if r.Method != http.MethodPost {
-		return c, p.open(r)
+		err = p.open(r)
+		if !p.File.Exists && r.URL.Query().Has("example") {
+			p.Form.Text = h.exampleFor(p.File.Path)
+		}
+		return c, err
 	}
 	p.Form = draftIn(r.Request)
 	p.HasField = r.PostForm.Has("text")

@@ -11,13 +11,13 @@ import (
 )
 
 // newFileKind is a kind of file that the web UI can create.
-type newFileKind struct{ Key, Name, dir, ending, action string }
+type newFileKind struct{ Key, Name, dir, ending, action, example string }
 
 var newFileKinds = []newFileKind{
-	{"rules", "Rules in XML", layout.RulesDir, ".xml", rulesUpdate},
-	{"sigma", "Sigma rules", layout.RulesDir, ".yml", rulesUpdate},
-	{"decoders", "Decoders", layout.DecodersDir, ".xml", "decoders:update"},
-	{"list", "List", layout.ListsDir, "", "lists:update"},
+	{"rules", "Rules in XML", layout.RulesDir, ".xml", rulesUpdate, exampleRules},
+	{"sigma", "Sigma rules", layout.RulesDir, ".yml", rulesUpdate, exampleSigma},
+	{"decoders", "Decoders", layout.DecodersDir, ".xml", "decoders:update", exampleDecoders},
+	{"list", "List", layout.ListsDir, "", "lists:update", exampleList},
 }
 
 // creatableKinds returns the kinds of files that the user may create.
@@ -42,5 +42,5 @@ func (h *Handler) newRuleFile(r *request) (content, error) {
 		return content{}, &problem{http.StatusBadRequest, "A file can’t have this name.",
 			"Go back, and use only letters, digits, _ and -. Names that begin with " + ruleset.SilencePrefix + " are for silences."}
 	}
-	return content{redirect: editorPath(kind.dir + "/" + name + kind.ending)}, nil
+	return content{redirect: editorPath(kind.dir + "/" + name + kind.ending) + "&example=1"}, nil
 }

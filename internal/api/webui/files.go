@@ -71,11 +71,11 @@ func (c *cluster) fileRow(f clusterview.File, name string, local bool) fileRow {
 	case f.Fault != nil:
 		row.Status, row.Comment = state{bad, "Not in use: has an error"}, ""
 	case len(row.Lacking) > 0:
-		row.Status = state{warn, "Behind on " + nodeList(row.Lacking)}
+		row.Status = state{warn, "Out of sync on " + nodeList(row.Lacking)}
 	case local:
 		row.Status = state{off, "Unknown"}
 	case len(down) > 0:
-		row.Status = state{warn, "Behind on " + nodeList(down)}
+		row.Status = state{warn, "Out of sync on " + nodeList(down)}
 		row.Comment = plural(len(down), "That node is down.", "Those nodes are down.")
 	}
 	if f.Changed.IsZero() && f.Fault == nil {
@@ -137,7 +137,7 @@ func (c *cluster) summarise(what string, rows []fileRow, files clusterview.Files
 			s.Link = &link{"See what is known about " + lacking[0], nodePath(lacking[0])}
 		}
 	case files.Local:
-		s.Title = what + " on " + c.Here
+		s.Title = what + " on " + c.Here + "."
 		s.Text = "The master doesn’t tell which nodes have which files, so these are the copies on " + c.Here + "."
 	case moving > 0:
 		s.Title = capitalise(spelled(moving)) + plural(moving, " file is on its", " files are on their") + " way to the workers."

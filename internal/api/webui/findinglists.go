@@ -32,7 +32,7 @@ var findingLists = map[string]*fleetList{
 	"agents": {
 		One:    "agent",
 		Many:   "agents",
-		Order:  "the most exposed first; + marks a partial scan",
+		Order:  "the most exposed first; + marks a partly scanned agent, which may have more",
 		Search: "Agent’s name, or a whole CVE",
 		Columns: []fleetColumn{
 			{"Agent", ""}, {"Severity", "rating"}, {"CVEs", "n"}, {"Critical", "n"}, {"High", "n"},

@@ -16,7 +16,7 @@ import (
 // fleetList describes a list that answers one question about the fleet. fleetview.go shows it.
 type fleetList struct {
 	One, Many string // nouns for its rows
-	Intro     string // stands above the list; may be empty
+	Intro     string // stands below the heading; may be empty
 	Order     string // describes their order
 	Search    string // the label of the search field; empty for none
 	Columns   []fleetColumn

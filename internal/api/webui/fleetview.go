@@ -78,6 +78,7 @@ func (h *Handler) showFleet(r *request, p *fleetPage) (content, error) {
 	}
 	groups := anyOf(p.query.Group, h.groupNames(r))
 	if p.Agent == nil && len(groups) > 1 {
+		groups[0].Name = "All agent groups"
 		p.Groups = groups
 	}
 	c := content{template: "fleet", title: p.Heading, data: p, still: !p.IsPending}
@@ -154,6 +155,45 @@ func (p *fleetPage) Missing() string {
 		return "Not scanned: " + share
 	}
 	return "Missing from this list: " + share
+}
+
+// Partial heads the agents that the answer lacks in part.
+func (p *fleetPage) Partial() string {
+	if p.IsOfScan() {
+		return "Some agents are only partly scanned"
+	}
+	return "Some agents’ data is incomplete"
+}
+
+// Caveats returns a short sentence for each limit of the answer. They stand above its rows, and
+// the details below.
+func (p *fleetPage) Caveats() (caveats []string) {
+	add := func(applies bool, text string) {
+		if applies {
+			caveats = append(caveats, text+".")
+		}
+	}
+	add(len(p.LacksOf(false)) > 0, p.Missing())
+	add(len(p.LacksOf(true)) > 0, p.Partial())
+	add(p.HasUncovered() && !p.ListsUncovered(), "Some packages aren’t covered")
+	add(slices.ContainsFunc(p.Feeds, func(f fleetapi.Feed) bool { return f.IsOld }), "A feed is outdated")
+	notes := p.OtherNotes()
+	if len(caveats) == 0 && len(notes) == 1 {
+		return notes
+	}
+	add(len(notes) > 0, "The list has "+count(len(notes), "note", "notes"))
+	return caveats
+}
+
+// Purpose says what the list is for. It is empty if the heading names a narrower subject.
+func (p *fleetPage) Purpose() string {
+	switch {
+	case p.Intro != "" || p.Up != nil:
+		return p.Intro
+	case p.root == vulnerabilitiesPath:
+		return "Known flaws in your hosts’ packages, and the updates that fix them."
+	}
+	return "What is installed, listening and misconfigured on all hosts."
 }
 
 // Emptiness explains a page without rows. It claims nothing about agents that the answer lacks.

@@ -88,7 +88,7 @@ func (h *Handler) listGroups(r *request, data groupsData) (content, error) {
 	if err := h.addGroupFiles(r, &data); err != nil {
 		return content{}, err
 	}
-	return content{template: "groups", title: "Groups", data: data}, nil
+	return content{template: "groups", title: "Agent groups", data: data}, nil
 }
 
 // findGroups returns one page of the groups that the user may see.

@@ -67,7 +67,7 @@ type silenceOutcome struct {
 	By          int    // the rule to look at, or 0
 }
 
-// silence drafts an exception for an alert, and saves it. A POST with the field "save" saves;
+// silence drafts a silence for an alert, and saves it. A POST with the field "save" saves;
 // any other one only updates the draft.
 func (h *Handler) silence(r *request) (content, error) {
 	if !r.who.Permissions.Allows(rulesUpdate, "*:*:*") {

@@ -65,7 +65,7 @@ func gapsOfCount(r *request, found *alertsearch.Result) (gaps []string) {
 	}
 	gaps = append(gaps, describeGaps(found.Gaps, "alert")...)
 	if !r.who.Permissions.AllowsAll(agentRead, "agent:id") {
-		gaps = append(gaps, "This counts only the agents that you may see, but the exception also applies to others that have these values.")
+		gaps = append(gaps, "This counts only the agents that you may see, but the silence also applies to others that have these values.")
 	}
 	return append(gaps, found.Notes...)
 }

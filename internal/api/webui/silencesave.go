@@ -20,7 +20,7 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// addSilence lets the master save the exception, and returns the name of its file.
+// addSilence lets the master save the silence, and returns the name of its file.
 func (h *Handler) addSilence(r *request, p *silencePage, chosen []silencedraft.Value) (string, error) {
 	body := editapi.NewSilence{Alert: p.reference, Reason: p.Reason, Expires: &p.Expires}
 	for _, v := range chosen {
@@ -31,7 +31,7 @@ func (h *Handler) addSilence(r *request, p *silencePage, chosen []silencedraft.V
 	return path.Base(answer.Data.Path), err
 }
 
-// uploadException saves the exception as an upload of rules, for a master that lacks POST /silences.
+// uploadException saves the silence as an upload of rules, for a master that lacks POST /silences.
 func (h *Handler) uploadException(r *request, x *silencedraft.Exception, chosen []silencedraft.Value, note silencedraft.Note) (string, error) {
 	if !note.Expires.IsZero() {
 		return "", errcode.New(errcode.InvalidSilence, "it can’t expire, because the master runs Wazuh’s analysis")
@@ -65,15 +65,15 @@ func (h *Handler) savedOutcome(r *request, set *ruleset.Ruleset, c *explain.Caus
 	switch {
 	case isLoaded && (c.Instead != nil || !c.Matches):
 		o.Title = "Such an event no longer raises this alert."
-		o.Text = h.cfg.Node + " has loaded the exception, and has tested the alert’s event against it."
+		o.Text = h.cfg.Node + " has loaded the silence, and has tested the alert’s event against it."
 	case isLoaded:
-		o.Title = "The exception is in use, but doesn’t cover this alert."
+		o.Title = "The silence is in use, but doesn’t cover this alert."
 		o.Text = "The rule or its decoder may have changed meanwhile."
 	case h.hasRuleFile(r, name):
-		o.Title = "The exception is saved."
+		o.Title = "The silence is saved."
 		o.Text = h.cfg.Node + " hasn’t loaded it yet. That takes a few seconds; if it takes longer, Rules says why."
 	default:
-		o.Title = "There is no such exception."
+		o.Title = "There is no such silence."
 		o.Text = "It may have expired or been undone, or ossec.conf may exclude its file."
 		o.File = ""
 	}

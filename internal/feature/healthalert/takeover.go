@@ -49,7 +49,7 @@ func (t Takeover) events() []event.Health {
 		Node:      last.Master,
 		Since:     last.Time,
 		Summary:   last.Master + " is the new master",
-		Detail:    fmt.Sprintf("%s has taken over from %s in term %d: %s.", last.Master, t.previous(), last.Term, last.Reason),
+		Detail:    fmt.Sprintf("%s has taken over from %s in election term %d: %s.", last.Master, t.previous(), last.Term, last.Reason),
 	}
 	if !t.isFailover() {
 		return []event.Health{e}

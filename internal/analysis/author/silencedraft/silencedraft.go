@@ -1,5 +1,5 @@
 // Package silencedraft drafts a file that silences an alert's rule for events with certain values
-// (docs/reference/page.md#exceptions): a child rule for an XML rule, or a filter for a Sigma rule.
+// (docs/reference/page.md#silences): a child rule for an XML rule, or a filter for a Sigma rule.
 // It also reads such files, which users know as silences.
 package silencedraft
 
@@ -121,7 +121,7 @@ func (x *Exception) Draft(chosen []Value, n Note, id int) (File, error) {
 	var conditions strings.Builder
 	for _, v := range chosen {
 		if v.Unusable != "" {
-			return File{}, fmt.Errorf("%s can't be part of an exception: %s", v.Key, v.Unusable)
+			return File{}, fmt.Errorf("%s can't be part of a silence: %s", v.Key, v.Unusable)
 		}
 		conditions.WriteString(v.condition)
 	}

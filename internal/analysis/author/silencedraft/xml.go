@@ -79,7 +79,7 @@ func (x *Exception) ruleFile(title, conditions string, id int) File {
 func (x *Exception) prepareRule() error {
 	c := x.cause
 	if name := path.Base(c.XML.File); name >= filePrefix {
-		return fmt.Errorf("an exception would be loaded before its rule in %s; give that file a name that sorts before %s", name, filePrefix)
+		return fmt.Errorf("a silence would be loaded before its rule in %s; give that file a name that sorts before %s", name, filePrefix)
 	}
 	x.addOrigin()
 	for _, f := range c.Fields {

@@ -78,7 +78,7 @@ func DescribeElection(s *replica.Status) *Election {
 	switch voters := countVoters(s.Members); {
 	case s.Master != "" && s.Majority:
 		e.Master, e.ChangesPossible = s.Master, true
-		e.Summary = fmt.Sprintf("%s is the master, in term %d.", s.Master, s.Term)
+		e.Summary = fmt.Sprintf("%s is the master, in election term %d.", s.Master, s.Term)
 		if s.Reason != "" {
 			e.Summary += " Reason for the last change: " + strings.TrimSuffix(s.Reason, ".") + "."
 		}

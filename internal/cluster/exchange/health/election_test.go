@@ -21,7 +21,7 @@ func threeMembers() *replica.Status {
 }
 
 func TestElection_Findings(t *testing.T) {
-	const leads = "note: a is the master, in term 4. Reason for the last change: b stopped answering.\n"
+	const leads = "note: a is the master, in election term 4. Reason for the last change: b stopped answering.\n"
 	const effects = " " + StillWorks + " " + DoesNotWork + "\n"
 	tests := []struct {
 		name   string
