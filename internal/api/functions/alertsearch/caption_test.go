@@ -76,8 +76,8 @@ func TestTitles_AreReadable(t *testing.T) {
 	for other, want := range map[string]string{
 		down:                                down,
 		"b: The node is down":               "… The node is down",
-		"a: The master holds back a change": "e.g. " + down,
-		"b: The master holds back a change": "e.g. " + down,
+		"a: The master holds back a change": "Among others: " + down,
+		"b: The master holds back a change": "Among others: " + down,
 	} {
 		g := Group{Count: 2, Latest: Row{Description: down}, Caption: Caption{Description: commonText(down, other)}}
 		v := nodeValue{Count: 2}
@@ -89,6 +89,13 @@ func TestTitles_AreReadable(t *testing.T) {
 				t.Errorf("title %d with %q is %q, want %q", i, other, got, want)
 			}
 		}
+	}
+}
+
+func TestCommonTitle_KnowsTheExamplesOfRelease04(t *testing.T) {
+	const down = "The node is down"
+	if got := CommonTitle("e.g. "+down, down); got != "Among others: "+down {
+		t.Errorf("got %q", got)
 	}
 }
 

@@ -13,8 +13,12 @@ import (
 // omission takes the place of words that not all alerts are known to share.
 const omission = "…"
 
-// examplePrefix marks a description that may not fit all alerts.
-const examplePrefix = "e.g. "
+// examplePrefix marks a description that may not fit all alerts. Nodes of release 0.4 send
+// earlierExamplePrefix.
+const (
+	examplePrefix        = "Among others: "
+	earlierExamplePrefix = "e.g. "
+)
 
 var (
 	variable    = lazyregexp.New(`\$\([^)]*\)`) // in a rule's description
@@ -148,7 +152,12 @@ func asExample(description string, count int) string {
 	if count == 1 || description == "" {
 		return description
 	}
-	return examplePrefix + omitAddresses(strings.TrimPrefix(description, examplePrefix))
+	return examplePrefix + omitAddresses(unmarked(description))
+}
+
+// unmarked returns a description without the mark of an example.
+func unmarked(description string) string {
+	return strings.TrimPrefix(strings.TrimPrefix(description, examplePrefix), earlierExamplePrefix)
 }
 
 // isReadable reports whether the shared words of some descriptions still say what happened: they
@@ -164,7 +173,7 @@ func countWords(text string) int {
 // CommonTitle returns a title for the alerts of two titles: their shared words, or else a as an example.
 func CommonTitle(a, b string) string {
 	shared := commonText(a, b)
-	hasExample := strings.HasPrefix(a, examplePrefix) || strings.HasPrefix(b, examplePrefix)
+	hasExample := unmarked(a) != a || unmarked(b) != b
 	if hasExample || !isReadable(shared, a) {
 		return asExample(a, 2)
 	}
