@@ -5169,6 +5169,32 @@ paths:
           type: local_master
           arguments: {offset, limit, group, agent, lacks}
 
+  /posture:
+    get:
+      operationId: getPosture
+      tags: [Coverage]
+      summary: Get the overview's figures and their trends
+      description: >-
+        Counts the known exploited CVEs, the failing checks, and the hosts that are silent or half blind, among
+        the user's agents and devices. Each figure has its value on up to 30 days. The first two also need
+        the permissions to read findings and checks.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/PostureAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3023, 4000]
+      x-calls:
+        - function: testudo.posture.get_posture
+          type: local_master
+
   /coverage/rules:
     get:
       operationId: listCoverageRules
@@ -11027,6 +11053,17 @@ components:
                 properties:
                   data: {$ref: "#/components/schemas/EventCoverage"}
 
+    PostureAnswer:
+      description: The figures.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Posture"}
+
     CoverageRulesAnswer:
       description: The rules.
       content:
@@ -12315,6 +12352,73 @@ components:
       properties:
         node: {type: string}
         reason: {type: string}
+
+    Posture:
+      description: The figures of the overview.
+      type: object
+      properties:
+        watched: {type: integer, description: "Agents, and devices without an agent."}
+        exploited:
+          description: The distinct known exploited CVEs that nobody has accepted.
+          allOf:
+            - $ref: "#/components/schemas/PostureFigure"
+            - properties:
+                hosts: {type: integer, description: The hosts that have such a CVE.}
+                updates:
+                  description: The updates that the most hosts need.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: {type: string}
+                      hosts: {type: integer}
+                unscanned: {type: integer, description: "Hosts that aren't scanned, unless that is accepted."}
+                partly_scanned: {type: integer, description: "Hosts with outdated facts or uncovered packages, unless that is accepted."}
+        checks:
+          description: The failing checks of policies, once for each host.
+          allOf:
+            - $ref: "#/components/schemas/PostureFigure"
+            - properties:
+                passed: {type: integer}
+                hosts: {type: integer, description: The hosts on which a check fails.}
+                unchecked: {type: integer, description: Hosts without results.}
+        sight:
+          description: The hosts that are silent, half blind or unknown.
+          allOf:
+            - $ref: "#/components/schemas/PostureFigure"
+            - properties:
+                disconnected: {type: integer, description: "Agents that aren't active, unless they are ephemeral."}
+                silent: {type: integer, description: Devices whose logs have stopped.}
+                blind: {type: integer, description: "Hosts of which a kind of events or a log is missing, or isn't understood."}
+                unknown: {type: integer, description: Hosts of which no node can say what they send.}
+
+    PostureFigure:
+      description: A number with its limits and its past.
+      type: object
+      properties:
+        value: {type: integer}
+        failure: {type: string, description: Why the value is unknown.}
+        denied: {type: boolean, description: The user lacks the permission for this figure.}
+        gaps: {type: array, items: {type: string}, description: Why the value may be too low.}
+        trend:
+          description: The days that have a record, the oldest first.
+          type: array
+          items:
+            type: object
+            properties:
+              days_ago: {type: integer}
+              value: {type: integer}
+              partial: {type: boolean, description: The true value may be higher.}
+        first:
+          description: Up to five hosts, the worst first.
+          type: array
+          items:
+            type: object
+            properties:
+              agent_id: {type: string}
+              name: {type: string}
+              count: {type: integer}
+              reason: {type: string}
 
     CoverageCounts:
       description: The number of hosts, by state.

@@ -1681,6 +1681,166 @@ type Port struct {
 	TxQueue int    `json:"tx_queue,omitempty,omitzero"`
 }
 
+// Posture The figures of the overview.
+type Posture struct {
+	// Checks The failing checks of policies, once for each host.
+	Checks struct {
+		// Denied The user lacks the permission for this figure.
+		Denied bool `json:"denied,omitempty,omitzero"`
+
+		// Failure Why the value is unknown.
+		Failure string `json:"failure,omitempty,omitzero"`
+
+		// First Up to five hosts, the worst first.
+		First []struct {
+			AgentID string `json:"agent_id,omitempty,omitzero"`
+			Count   int    `json:"count,omitempty,omitzero"`
+			Name    string `json:"name,omitempty,omitzero"`
+			Reason  string `json:"reason,omitempty,omitzero"`
+		} `json:"first,omitempty,omitzero"`
+
+		// Gaps Why the value may be too low.
+		Gaps []string `json:"gaps,omitempty,omitzero"`
+
+		// Hosts The hosts on which a check fails.
+		Hosts  int `json:"hosts,omitempty,omitzero"`
+		Passed int `json:"passed,omitempty,omitzero"`
+
+		// Trend The days that have a record, the oldest first.
+		Trend []struct {
+			DaysAgo int `json:"days_ago,omitempty,omitzero"`
+
+			// Partial The true value may be higher.
+			Partial bool `json:"partial,omitempty,omitzero"`
+			Value   int  `json:"value,omitempty,omitzero"`
+		} `json:"trend,omitempty,omitzero"`
+
+		// Unchecked Hosts without results.
+		Unchecked int `json:"unchecked,omitempty,omitzero"`
+		Value     int `json:"value,omitempty,omitzero"`
+	} `json:"checks,omitempty,omitzero"`
+
+	// Exploited The distinct known exploited CVEs that nobody has accepted.
+	Exploited struct {
+		// Denied The user lacks the permission for this figure.
+		Denied bool `json:"denied,omitempty,omitzero"`
+
+		// Failure Why the value is unknown.
+		Failure string `json:"failure,omitempty,omitzero"`
+
+		// First Up to five hosts, the worst first.
+		First []struct {
+			AgentID string `json:"agent_id,omitempty,omitzero"`
+			Count   int    `json:"count,omitempty,omitzero"`
+			Name    string `json:"name,omitempty,omitzero"`
+			Reason  string `json:"reason,omitempty,omitzero"`
+		} `json:"first,omitempty,omitzero"`
+
+		// Gaps Why the value may be too low.
+		Gaps []string `json:"gaps,omitempty,omitzero"`
+
+		// Hosts The hosts that have such a CVE.
+		Hosts int `json:"hosts,omitempty,omitzero"`
+
+		// PartlyScanned Hosts with outdated facts or uncovered packages, unless that is accepted.
+		PartlyScanned int `json:"partly_scanned,omitempty,omitzero"`
+
+		// Trend The days that have a record, the oldest first.
+		Trend []struct {
+			DaysAgo int `json:"days_ago,omitempty,omitzero"`
+
+			// Partial The true value may be higher.
+			Partial bool `json:"partial,omitempty,omitzero"`
+			Value   int  `json:"value,omitempty,omitzero"`
+		} `json:"trend,omitempty,omitzero"`
+
+		// Unscanned Hosts that aren't scanned, unless that is accepted.
+		Unscanned int `json:"unscanned,omitempty,omitzero"`
+
+		// Updates The updates that the most hosts need.
+		Updates []struct {
+			Hosts int    `json:"hosts,omitempty,omitzero"`
+			Name  string `json:"name,omitempty,omitzero"`
+		} `json:"updates,omitempty,omitzero"`
+		Value int `json:"value,omitempty,omitzero"`
+	} `json:"exploited,omitempty,omitzero"`
+
+	// Sight The hosts that are silent, half blind or unknown.
+	Sight struct {
+		// Blind Hosts of which a kind of events or a log is missing, or isn't understood.
+		Blind int `json:"blind,omitempty,omitzero"`
+
+		// Denied The user lacks the permission for this figure.
+		Denied bool `json:"denied,omitempty,omitzero"`
+
+		// Disconnected Agents that aren't active, unless they are ephemeral.
+		Disconnected int `json:"disconnected,omitempty,omitzero"`
+
+		// Failure Why the value is unknown.
+		Failure string `json:"failure,omitempty,omitzero"`
+
+		// First Up to five hosts, the worst first.
+		First []struct {
+			AgentID string `json:"agent_id,omitempty,omitzero"`
+			Count   int    `json:"count,omitempty,omitzero"`
+			Name    string `json:"name,omitempty,omitzero"`
+			Reason  string `json:"reason,omitempty,omitzero"`
+		} `json:"first,omitempty,omitzero"`
+
+		// Gaps Why the value may be too low.
+		Gaps []string `json:"gaps,omitempty,omitzero"`
+
+		// Silent Devices whose logs have stopped.
+		Silent int `json:"silent,omitempty,omitzero"`
+
+		// Trend The days that have a record, the oldest first.
+		Trend []struct {
+			DaysAgo int `json:"days_ago,omitempty,omitzero"`
+
+			// Partial The true value may be higher.
+			Partial bool `json:"partial,omitempty,omitzero"`
+			Value   int  `json:"value,omitempty,omitzero"`
+		} `json:"trend,omitempty,omitzero"`
+
+		// Unknown Hosts of which no node can say what they send.
+		Unknown int `json:"unknown,omitempty,omitzero"`
+		Value   int `json:"value,omitempty,omitzero"`
+	} `json:"sight,omitempty,omitzero"`
+
+	// Watched Agents, and devices without an agent.
+	Watched int `json:"watched,omitempty,omitzero"`
+}
+
+// PostureFigure A number with its limits and its past.
+type PostureFigure struct {
+	// Denied The user lacks the permission for this figure.
+	Denied bool `json:"denied,omitempty,omitzero"`
+
+	// Failure Why the value is unknown.
+	Failure string `json:"failure,omitempty,omitzero"`
+
+	// First Up to five hosts, the worst first.
+	First []struct {
+		AgentID string `json:"agent_id,omitempty,omitzero"`
+		Count   int    `json:"count,omitempty,omitzero"`
+		Name    string `json:"name,omitempty,omitzero"`
+		Reason  string `json:"reason,omitempty,omitzero"`
+	} `json:"first,omitempty,omitzero"`
+
+	// Gaps Why the value may be too low.
+	Gaps []string `json:"gaps,omitempty,omitzero"`
+
+	// Trend The days that have a record, the oldest first.
+	Trend []struct {
+		DaysAgo int `json:"days_ago,omitempty,omitzero"`
+
+		// Partial The true value may be higher.
+		Partial bool `json:"partial,omitempty,omitzero"`
+		Value   int  `json:"value,omitempty,omitzero"`
+	} `json:"trend,omitempty,omitzero"`
+	Value int `json:"value,omitempty,omitzero"`
+}
+
 // Problem Why a request failed as a whole.
 type Problem struct {
 	// DapiErrors The error on each node, by node name.
@@ -3766,6 +3926,18 @@ type PortsAnswer struct {
 		TotalAffectedItems int `json:"total_affected_items"`
 		TotalFailedItems   int `json:"total_failed_items"`
 	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// PostureAnswer defines model for PostureAnswer.
+type PostureAnswer struct {
+	// Data The figures of the overview.
+	Data Posture `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
 	Error int `json:"error"`
@@ -6191,6 +6363,12 @@ type GetAgentOverviewParams struct {
 	WaitForComplete bool `query:"wait_for_complete"`
 }
 
+// GetPostureParams holds the query of [Client.GetPosture].
+type GetPostureParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
 // RunRootcheckParams holds the query of [Client.RunRootcheck].
 type RunRootcheckParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -8454,6 +8632,13 @@ func (c *Client) ListMitreTechniques(ctx context.Context, params *ListMitreTechn
 // Counts the agents by node, group, operating system, state and version, and returns the newest agent.
 func (c *Client) GetAgentOverview(ctx context.Context, params *GetAgentOverviewParams) (*OverviewAnswer, error) {
 	return call[OverviewAnswer](ctx, c, request{method: "GET", path: "/overview/agents", params: params})
+}
+
+// GetPosture calls GET /posture: get the overview's figures and their trends.
+//
+// Counts the known exploited CVEs, the failing checks, and the hosts that are silent or half blind, among the user's agents and devices. Each figure has its value on up to 30 days. The first two also need the permissions to read findings and checks.
+func (c *Client) GetPosture(ctx context.Context, params *GetPostureParams) (*PostureAnswer, error) {
+	return call[PostureAnswer](ctx, c, request{method: "GET", path: "/posture", params: params})
 }
 
 // RunRootcheck calls PUT /rootcheck: start a rootcheck scan.

@@ -77,10 +77,11 @@ func (s *roleRunner) masterHosts(_ context.Context, r *role) (rolePart, error) {
 		},
 		Holder: s.holderOf,
 	})
+	r.master.fleet = s.fleet(end)
 	return rolePart{
 		exchanges: []member.Exchange{end},
 		tasks:     []task{{"copies of hosts' facts", end.Run}},
-		functions: []functions.Part{s.fleet(end)},
+		functions: []functions.Part{r.master.fleet},
 	}, nil
 }
 

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/upgrade"
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cluster/exchange/agentcopy"
 	"testudo/internal/cluster/exchange/authority"
 	"testudo/internal/cluster/exchange/fanout"
@@ -27,6 +28,7 @@ import (
 	"testudo/internal/feature/haproxy"
 	"testudo/internal/feature/outage"
 	"testudo/internal/feature/sigmarefresh"
+	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/files/bundle"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/node/roster"
@@ -71,6 +73,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterPruning,
 	(*roleRunner).masterSources,
 	(*roleRunner).masterCoverage,
+	(*roleRunner).masterPosture,
 
 	// The cluster.
 	(*roleRunner).masterHealth,
@@ -109,6 +112,8 @@ type masterRole struct {
 	tasks     *upgrade.TaskManager // nil unless this node handles agent upgrades
 	outages   *outage.Master
 	coverage  *alertcoverage.Master
+	fleet     *fleetapi.API
+	sources   *sourcewatch.Master
 	sigma     *sigmarefresh.Refresher
 	diagnosis *health.Master
 	haproxy   *haproxy.Helper // nil unless <haproxy_helper> is enabled

@@ -35,6 +35,7 @@ func (s *roleRunner) masterSources(_ context.Context, r *role) (rolePart, error)
 		Health:     r.health,
 		Log:        s.taskLog("Sources"),
 	}
+	r.master.sources = end
 	return rolePart{
 		exchanges: []member.Exchange{end},
 		lateTasks: []task{{"sources of logs", end.Run}},

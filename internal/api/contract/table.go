@@ -3534,6 +3534,20 @@ var operations = []*Operation{
 		Actions: []string{"agent:read"},
 	},
 	{
+		ID:     "getPosture",
+		Method: "GET",
+		Path:   "/posture",
+		Tag:    "Coverage",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.posture", Function: "get_posture", RequestType: "local_master", PermissionsSent: true},
+		},
+		Actions: []string{"agent:read"},
+	},
+	{
 		ID:     "listCoverageRules",
 		Method: "GET",
 		Path:   "/coverage/rules",

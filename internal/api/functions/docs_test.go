@@ -16,6 +16,7 @@ import (
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/webui/clusterview"
@@ -78,6 +79,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
 		new(coveragewatch.Master),
+		new(posture.Service),
 		new(inbox.Store),
 		fleetapi.New(fleetapi.Config{}),
 		editapi.New(editapi.Config{}),

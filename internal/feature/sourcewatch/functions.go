@@ -73,6 +73,16 @@ func (m *Master) getSources(ctx context.Context, c *dapi.Call, a listArgs) (resu
 	return result.NewPlain(map[string]source.List{"data": m.list(ctx, q, v)})
 }
 
+// All returns the sources that a user may see. It leaves out their shapes, which cost a question to each node.
+func (m *Master) All(ctx context.Context, p rbac.Permissions) (source.List, error) {
+	v, err := m.viewerOf(ctx, p)
+	if err != nil {
+		return source.List{}, err
+	}
+	v.skipsShapes = true
+	return m.list(ctx, Query{}, v), nil
+}
+
 func (m *Master) acceptSource(ctx context.Context, c *dapi.Call, a Acceptance) (result.Result, error) {
 	if !c.Permissions.AllowsAll(changeNodes.Action, changeNodes.Resource) {
 		return nil, rbac.Denied(changeNodes.Resource)

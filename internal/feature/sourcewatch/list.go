@@ -23,6 +23,7 @@ const maxWithShapes = 100
 type viewer struct {
 	sees        func(source.Source) bool
 	seesSamples bool
+	skipsShapes bool
 }
 
 // localUser is the user of the local socket, who sees everything.
@@ -100,6 +101,9 @@ func compareItems(a, b source.Item) int {
 
 // addShapes adds the shapes that one node has for the first items.
 func (c *snapshot) addShapes(ctx context.Context, node string, items []source.Item, v viewer) error {
+	if v.skipsShapes {
+		return nil
+	}
 	wanted := map[string]*source.Item{}
 	for i, item := range items[:min(len(items), maxWithShapes)] {
 		if item.Understood < item.Recent && slices.Contains(c.sources[item.ID].nodes, node) {

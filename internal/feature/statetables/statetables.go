@@ -11,6 +11,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/managerapi"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/cluster/exchange/agentcopy"
 	"testudo/internal/cluster/exchange/agentdrops"
 	"testudo/internal/cluster/exchange/authority"
@@ -54,6 +55,7 @@ func All() ledger.Declarations {
 		sourcewatch.Table,
 		coveragewatch.Table,
 		coveragewatch.AcceptedTable,
+		posture.Table,
 		healthalert.Table,
 		healthalert.OwnTable,
 		agentdrops.Table,

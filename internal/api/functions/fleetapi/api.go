@@ -138,28 +138,37 @@ func (s subject) takes(argument string) bool {
 	return slices.Contains(strings.Fields(commonArguments+" "+s.filters), argument)
 }
 
-func (a *API) ask(ctx context.Context, c *dapi.Call, q question, query Query) (result.Result, error) {
-	may, err := rightTo(c.Permissions, q.action)
+func (a *API) ask(ctx context.Context, c *dapi.Call, q question, query Query) (answer result.Result, err error) {
+	err = a.inquire(ctx, c, q.subject, query, func(in *inquiry) error {
+		answer, err = q.answer(ctx, in)
+		return err
+	})
+	return answer, err
+}
+
+// inquire checks a query and the user's permissions, waits for a turn, and runs work.
+func (a *API) inquire(ctx context.Context, c *dapi.Call, s subject, query Query, work func(*inquiry) error) error {
+	may, err := rightTo(c.Permissions, s.action)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	f, err := parseQuery(query, q.subject)
+	f, err := parseQuery(query, s)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	release, err := a.turns.Acquire(ctx, c.User, "")
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer release()
-	in := &inquiry{cfg: &a.cfg, call: c, subject: q.subject, filter: f, may: may, now: time.Now()}
+	in := &inquiry{cfg: &a.cfg, call: c, subject: s, filter: f, may: may, now: time.Now()}
 	if err := in.checkNames(ctx); err != nil {
-		return nil, err
+		return err
 	}
-	if q.action == readFindings {
+	if s.action == readFindings {
 		if in.scan, err = newScan(in); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return q.answer(ctx, in)
+	return work(in)
 }

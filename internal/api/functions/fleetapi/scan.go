@@ -282,13 +282,19 @@ func (s *scan) describe(c *Coverage) {
 	}
 }
 
+// The notes of an answer that can't tell which CVEs are exploited.
+const (
+	exploitedDamaged = "The list of known exploited CVEs is damaged, so no finding is marked as exploited. Download or import it again."
+	exploitedMissing = "The list of known exploited CVEs is missing, so no finding is marked as exploited. Download or import it."
+)
+
 func (s *scan) describeFeeds(c *Coverage) {
 	exploited, err := s.matcher.Feeds().Release(feed.Name(feed.Exploited))
 	switch {
 	case err != nil:
-		c.note("The list of known exploited CVEs is damaged, so no finding is marked as exploited. Download or import it again.")
+		c.note(exploitedDamaged)
 	case exploited == nil:
-		c.note("The list of known exploited CVEs is missing, so no finding is marked as exploited. Download or import it.")
+		c.note(exploitedMissing)
 	default:
 		s.feeds[exploited.Info.Name] = &exploited.Info
 	}

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/functions/managerapi"
 	"testudo/internal/api/functions/mitreapi"
 	"testudo/internal/api/functions/moduleapi"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/feature/coveragewatch"
@@ -45,6 +46,7 @@ func allFunctions() map[string]dapi.Function {
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
 		new(coveragewatch.Master),
+		new(posture.Service),
 		(*inbox.Store)(nil),
 		fleetapi.New(fleetapi.Config{}),
 	}}) {
