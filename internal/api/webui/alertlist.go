@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"maps"
 	"net/url"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -96,21 +95,6 @@ func (s *slowSearches) note(key string, found *alertsearch.Result) {
 	case isKnown && !old.isDone, !isKnown && len(s.byKey) < maxShared:
 		s.byKey[key] = slowSearch{found.Now, time.Now().Add(slowInterval), found.Done}
 	}
-}
-
-// highAlerts returns the data of the template "high-alerts", a section of the overview.
-// It returns nil, for which the template shows nothing, if the user may read no agent.
-func (h *Handler) highAlerts(r *request) *alertList {
-	if r.who.Stale || h.cfg.Alerts == nil || !r.who.Permissions.AllowsAny(agentRead) {
-		return nil
-	}
-	list, err := h.briefAlerts(r, url.Values{"level": {strconv.Itoa(alertsearch.High)}})
-	if err != nil {
-		h.logFailure(err)
-		return nil
-	}
-	list.ShowAgent = true
-	return list
 }
 
 // Count formats the number of matches. If some alerts weren't searched, it starts with "At least".

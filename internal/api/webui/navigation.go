@@ -13,21 +13,29 @@ const findingsRead = "vulnerability:read"
 type link struct{ Name, Path string }
 
 // sections are the entries of the navigation. isOffered only hides an entry; each view checks for itself.
+// Each has an icon of its name in templates/parts/icons.html.
 var sections = []struct {
+	heading string
 	link
 	isOffered func(rbac.Permissions) bool
 }{
-	{link{"Overview", "/"}, readsNodes},
-	{link{"Alerts", "/page/alerts"}, readsAgents},
-	{link{"Vulnerabilities", "/page/vulnerabilities"}, readsFindings},
-	{link{"Agents", "/page/agents"}, readsAgents},
-	{link{"Fleet", "/page/fleet"}, readsFleet},
-	{link{"Groups", "/page/groups"}, readsGroups},
-	{link{"Sources", "/page/sources"}, readsAgents},
-	{link{"Coverage", "/page/coverage"}, readsAgents},
-	{link{"Rules", "/page/rules"}, readsRuleFiles},
-	{link{"Nodes", "/page/nodes"}, readsNodes},
-	{link{"Report", "/page/report"}, readsAgents},
+	{"", link{"Overview", "/"}, readsAgents},
+	{"", link{"Alerts", "/page/alerts"}, readsAgents},
+	{"", link{"Vulnerabilities", "/page/vulnerabilities"}, readsFindings},
+	{"", link{"Report", "/page/report"}, readsAgents},
+	{"Hosts", link{"Agents", "/page/agents"}, readsAgents},
+	{"Hosts", link{"Fleet", "/page/fleet"}, readsFleet},
+	{"Hosts", link{"Groups", "/page/groups"}, readsGroups},
+	{"Detection", link{"Coverage", "/page/coverage"}, readsAgents},
+	{"Detection", link{"Sources", "/page/sources"}, readsAgents},
+	{"Detection", link{"Rules", "/page/rules"}, readsRuleFiles},
+	{"System", link{"Nodes", "/page/nodes"}, readsNodes},
+}
+
+// menuItem is an entry of the navigation. Only the first entry under a heading has it.
+type menuItem struct {
+	link
+	Heading string
 }
 
 func readsNodes(p rbac.Permissions) bool  { return !p.DeniesAll("cluster:read", "node:id") }
@@ -72,23 +80,29 @@ func (a agentItem) readableReports(p rbac.Permissions) (reports []string) {
 }
 
 // navigation returns the sections that the user may open, or all if the user is unknown.
-func (r *request) navigation() (links []link) {
+func (r *request) navigation() (items []menuItem) {
+	heading := ""
 	for _, s := range sections {
-		if r.who.User == "" || s.isOffered(r.who.Permissions) {
-			links = append(links, s.link)
+		if r.who.User != "" && !s.isOffered(r.who.Permissions) {
+			continue
 		}
+		item := menuItem{link: s.link}
+		if s.heading != heading {
+			heading = s.heading
+			item.Heading = heading
+		}
+		items = append(items, item)
 	}
-	return links
+	return items
 }
 
-// leaveOverview redirects a user who may see no node to the first other section of the navigation.
+// leaveOverview redirects a user who may see no agent to the first section of their navigation.
 func leaveOverview(r *request) (content, error) {
-	for _, l := range r.navigation() {
-		if l.Path != "/" {
-			return content{redirect: l.Path}, nil
-		}
+	items := r.navigation()
+	if len(items) == 0 || r.isUpdate() { // a shared update can't redirect
+		return content{}, denied("the overview", agentRead)
 	}
-	return content{}, errNoNodes
+	return content{redirect: items[0].Path}, nil
 }
 
 // MayTryLogs reports whether the view should link to "Try a log".

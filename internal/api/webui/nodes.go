@@ -8,14 +8,22 @@ import (
 	"testudo/internal/cluster/exchange/health"
 )
 
-// maxFilesBehind is the maximum number of out-of-date files that a node's page lists.
-const maxFilesBehind = 20
+const (
+	// maxTasks bounds the tasks on the view Nodes. Further tasks appear only on the nodes' own pages.
+	maxTasks = 12
+	// maxFilesBehind is the maximum number of out-of-date files that a node's page lists.
+	maxFilesBehind = 20
+)
 
 // nodesData is the data of the template "nodes".
 type nodesData struct {
 	*cluster
-	Title        string
+	Verdict      verdict
+	Tasks        []task
+	MoreTasks    int
 	Rows         []nodeRow
+	Agents       *agentTotals // nil if the user may see no agent, or the master doesn't answer
+	NodeDown     bool         // a node is down, so the Agents field may still count its agents as active
 	Destinations []destinationRow
 }
 
@@ -24,23 +32,18 @@ func (h *Handler) nodes(r *request) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
-	data := nodesData{cluster: c, Rows: c.rows(), Title: c.allNodes("is running", "are connected") + "."}
+	tasks := c.tasks()
+	shown := min(len(tasks), maxTasks)
+	data := nodesData{cluster: c, Verdict: c.verdict(tasks), Tasks: tasks[:shown], MoreTasks: len(tasks) - shown, Rows: c.rows()}
+	if c.NoMaster == nil && !r.who.Stale && r.who.Permissions.AllowsAny(agentRead) {
+		data.Agents = h.agentTotals(r)
+	}
+	if a := data.Agents; a != nil && a.Total > 0 && data.Verdict.Tone == good {
+		data.Verdict.Text += " " + number(a.Active) + " of " + count(a.Total, "agent is", "agents are") + " active."
+	}
+	data.NodeDown = len(c.names(health.Gone)) > 0
 	data.Destinations = destinationRows(true, c.Nodes...)
-	var troubled []string
-	for _, row := range data.Rows {
-		if row.Status.Tone != good {
-			troubled = append(troubled, row.Name)
-		}
-	}
-	switch {
-	case c.NoMaster != nil || len(c.names(health.Gone)) > 0:
-		data.Title = c.verdict(nil).Title
-	case len(troubled) > 0:
-		data.Title = nodeList(troubled) + plural(len(troubled), " needs", " need") + " attention."
-	case len(c.health.Problems)+len(c.health.Unchecked) == 0:
-		data.Title = c.allNodes("works", "work") + "."
-	}
-	return content{template: "nodes", title: "Nodes", data: data}, nil
+	return content{template: "nodes", title: data.Verdict.Short, data: data}, nil
 }
 
 // nodeData is the data of the template "node".

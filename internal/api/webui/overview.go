@@ -4,67 +4,84 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"sync"
 
-	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/api/functions/posture"
 )
-
-// maxTasks is the maximum number of tasks shown on the overview. Further tasks appear only
-// on the nodes' own pages.
-const maxTasks = 12
 
 // overviewData is the data of the template "overview".
 type overviewData struct {
-	*cluster
-	Verdict   verdict
-	Tasks     []task
-	MoreTasks int
-	Rows      []nodeRow
-	Agents    *agentTotals // nil if the user may see no agent, or the master doesn't answer
-	NodeDown  bool         // a node is down, so the Agents field may still count its agents as active
-	Alerts    *alertList   // high-level alerts; nil if the user may see none
+	Verdict verdict
+	Open    *openAlerts // nil while the user's token can't be checked
+	Cards   []figureCard
+	Cluster *clusterLine // nil if the user may see no node
 }
 
-// agentTotals counts the agents that a user may see.
-type agentTotals struct {
-	Active         int `json:"active"`
-	Disconnected   int `json:"disconnected"`
-	NeverConnected int `json:"never_connected"`
-	Pending        int `json:"pending"`
-	Total          int `json:"total"`
+// clusterLine is the overview's one line about the cluster.
+type clusterLine struct {
+	verdict
+	Detail      string // the most urgent task, or how many nodes work
+	isUnchecked bool   // some node doesn't report its state
+}
+
+// postureAnswer is the master's summary, or the reason for its absence.
+type postureAnswer struct {
+	*posture.Summary
+	Failure string
 }
 
 func (h *Handler) overview(r *request) (content, error) {
-	c, err := h.visibleCluster(r)
-	if errors.Is(err, errNoNodes) && !r.isUpdate() { // a shared update can't redirect
+	if !r.who.Permissions.AllowsAny(agentRead) {
 		return leaveOverview(r)
 	}
+	line, err := h.clusterLine(r)
 	if err != nil {
 		return content{}, err
 	}
-	tasks := c.tasks()
-	shown := min(len(tasks), maxTasks)
-	data := overviewData{cluster: c, Verdict: c.verdict(tasks), Tasks: tasks[:shown], MoreTasks: len(tasks) - shown, Rows: c.rows()}
-	if c.NoMaster == nil && !r.who.Stale && r.who.Permissions.AllowsAny(agentRead) {
-		data.Agents = h.agentTotals(r)
+	data := overviewData{Cluster: line}
+	if r.who.Stale { // the user's permissions may have been revoked
+		data.Verdict = withoutMaster(line)
+		return content{template: "overview", title: data.Verdict.Short, data: data}, nil
 	}
-	data.Alerts = h.highAlerts(r)
-	if a := data.Agents; a != nil && a.Total > 0 && data.Verdict.Tone == good {
-		data.Verdict.Text += " " + number(a.Active) + " of " + count(a.Total, "agent is", "agents are") + " active."
-	}
-	data.NodeDown = len(c.names(health.Gone)) > 0
+
+	var hosts postureAnswer
+	var daily *trendChart
+	var others sync.WaitGroup
+	others.Go(func() { hosts = h.posture(r) })
+	others.Go(func() { daily = h.alertTrend(r) })
+	data.Open = h.openAlerts(r)
+	others.Wait()
+
+	data.Verdict = safety{data.Open, hosts, line}.verdict()
+	data.Cards = append([]figureCard{alertsCard(data.Open, daily)}, hosts.cards()...)
 	return content{template: "overview", title: data.Verdict.Short, data: data}, nil
 }
 
-func (h *Handler) agentTotals(r *request) *agentTotals {
-	totals, err := h.totals.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*agentTotals, error) {
-		var answer struct {
-			Data struct{ Connection *agentTotals }
-		}
-		err := h.cfg.API.Do(ctx, r.who, http.MethodGet, "/agents/summary/status", nil, &answer)
-		return answer.Data.Connection, err
+func (h *Handler) clusterLine(r *request) (*clusterLine, error) {
+	c, err := h.visibleCluster(r)
+	if errors.Is(err, errNoNodes) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	tasks := c.tasks()
+	line := &clusterLine{verdict: c.verdict(tasks), isUnchecked: len(c.health.Unchecked) > 0}
+	line.Detail = line.Text
+	if c.NoMaster == nil && len(tasks) > 0 {
+		line.Detail = sentence(tasks[0].Title)
+	}
+	return line, nil
+}
+
+// posture asks the master for the figures of the user's hosts.
+func (h *Handler) posture(r *request) postureAnswer {
+	summary, err := h.postures.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*posture.Summary, error) {
+		var answer struct{ Data posture.Summary }
+		return &answer.Data, h.cfg.API.Do(ctx, r.who, http.MethodGet, "/posture", nil, &answer)
 	})
 	if err != nil {
-		return nil
+		return postureAnswer{Failure: "The master hasn’t supplied this figure. " + sentence(err.Error())}
 	}
-	return totals
+	return postureAnswer{Summary: summary}
 }

@@ -36,7 +36,7 @@ type frame struct {
 	Still                        bool
 	Now                          string
 	User, Node, Cluster, Version string
-	Navigation                   []link
+	Navigation                   []menuItem
 	Badge                        *state // the cluster's state, if it needs attention
 
 	request *request
@@ -65,7 +65,7 @@ func (h *Handler) render(w http.ResponseWriter, r *request, v view, status int, 
 
 func (h *Handler) frame(r *request, v view, c content) frame {
 	var badge *state
-	if c.template != "overview" {
+	if c.template != "overview" && c.template != "nodes" { // they show the state themselves
 		badge = h.badge(r)
 	}
 	return frame{

@@ -18,13 +18,18 @@ const (
 	maxShared = 64
 	// loadTimeout bounds the time for loading a result.
 	loadTimeout = 15 * time.Second
+
+	// A costly result is shared for costlyFactor times as long as it took to load, up to longestShared.
+	costlyFactor  = 50
+	longestShared = time.Minute
 )
 
 // shared is a short-lived cache that lets many open pages share one result. If the
 // result depends on the user's permissions, they must be part of the key; see
 // permissionsKey. The zero value is ready to use.
 type shared[V any] struct {
-	keep time.Duration // how long a result is shared; 0 means SharedFor
+	keep     time.Duration // how long a result is shared; 0 means SharedFor
+	isCostly bool          // a slow result is shared for longer
 
 	mu      sync.Mutex
 	results map[string]*sharedResult[V]
@@ -49,7 +54,7 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 			// callers wait for the result.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTimeout)
 			defer cancel()
-			defer s.finish(r)
+			defer s.finish(r, now)
 			return load(ctx)
 		})
 		if s.results == nil {
@@ -63,10 +68,14 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 	return r.load()
 }
 
-func (s *shared[V]) finish(r *sharedResult[V]) {
+func (s *shared[V]) finish(r *sharedResult[V], began time.Time) {
+	keep := cmp.Or(s.keep, SharedFor)
+	if s.isCostly {
+		keep = max(keep, min(costlyFactor*time.Since(began), longestShared))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.expires = time.Now().Add(cmp.Or(s.keep, SharedFor))
+	r.expires = time.Now().Add(keep)
 }
 
 // permissionsKey returns a text that is the same for users with the same permissions.

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/cluster/exchange/health"
+	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/status"
 )
 
@@ -24,16 +25,39 @@ type task struct {
 	Link  *link
 }
 
+// untitled is the title of a problem that has no declaration.
+const untitled = "A node needs attention"
+
 // step is an instruction, possibly followed by a command to copy.
 type step struct{ Text, Command string }
 
 // tasks returns a task for each problem of the cluster, the most urgent first.
 func (c *cluster) tasks() []task {
-	tasks := c.tasksFor(func(health.Problem) bool { return true })
+	tasks := foldTasks(c.tasksFor(func(health.Problem) bool { return true }))
 	if c.NoMaster != nil {
 		return append(c.noMasterTasks(), tasks...)
 	}
 	return tasks
+}
+
+// foldTasks joins the tasks that differ only in their details, such as those for five outdated feeds.
+func foldTasks(tasks []task) (folded []task) {
+	for _, t := range tasks {
+		i := slices.IndexFunc(folded, t.isLike)
+		if i < 0 {
+			folded = append(folded, t)
+			continue
+		}
+		first := &folded[i]
+		first.Text = distinct.Append(first.Text, t.Text...)
+		first.Steps = distinct.Append(first.Steps, t.Steps...)
+		first.Nodes = distinct.Append(slices.Clone(first.Nodes), t.Nodes...)
+	}
+	return folded
+}
+
+func (t task) isLike(other task) bool {
+	return t.Title == other.Title && t.Tone == other.Tone && t.Title != untitled && t.Link == nil && other.Link == nil
 }
 
 // nodeTasks is like tasks, for the problems of one node.
@@ -67,7 +91,7 @@ func (c *cluster) noMasterTasks() []task {
 	}
 	return []task{repair, {Tone: bad, Title: "Until the master is back", Text: []string{
 		health.StillWorks, health.DoesNotWork,
-		"Of the other pages, only Nodes works. You stay logged in until your token expires, which can’t be renewed without the master.",
+		"Only Nodes and Help work. You stay logged in until your token expires, which can’t be renewed without the master.",
 	}}}
 }
 
@@ -105,8 +129,7 @@ func (c *cluster) task(p health.Problem) task {
 }
 
 func plainTask(p health.Problem) task {
-	title := cmp.Or(p.Title, "A node needs attention") // a problem without a declaration has no title
-	t := task{Tone: warn, Title: title, Text: []string{sentence(p.Detail())}}
+	t := task{Tone: warn, Title: cmp.Or(p.Title, untitled), Text: []string{sentence(p.Detail())}}
 	if p.Severity == health.Critical {
 		t.Tone = bad
 	}

@@ -9,8 +9,8 @@ import (
 	"testudo/internal/cluster/exchange/health"
 )
 
-// verdict is the overall health summary, rendered by {{template "verdict" .}}. It describes
-// the cluster, never the security of the monitored machines.
+// verdict is the headline of a view, rendered by {{template "verdict" .}}. This file has
+// the verdict on the cluster, and safety.go the one on the hosts.
 type verdict struct {
 	Tone  tone
 	Title string // one sentence

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/access/auth"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/api/webui/manual"
 	"testudo/internal/installation/config"
@@ -86,6 +87,8 @@ type Handler struct {
 	totals     shared[*agentTotals]
 	groupPages shared[groupPage]
 	signOnPage shared[string]
+	postures   shared[*posture.Summary]
+	trends     shared[*trendChart]
 
 	cfg      Config
 	mux      *http.ServeMux
@@ -110,6 +113,8 @@ func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieKeys(cfg.Secret, cfg.MastersSecret)}
 	h.manual = manual.New(cfg.Manual, helpPath(""))
 	h.olderAlerts.keep = time.Minute
+	h.postures.isCostly = true
+	h.trends.isCostly = true
 	h.updates.keep = time.Second      // cache briefly: the browser's script takes the current time from each update
 	h.agentChoices.keep = time.Minute // cache for long, because listing the choices reads every agent
 	h.mux.HandleFunc("GET "+prefix+"static/{file}", serveStatic)
