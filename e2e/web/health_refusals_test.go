@@ -113,9 +113,9 @@ func TestRefusedMachines_AreFindings(t *testing.T) {
 	}
 
 	c.Wait("the web UI names the machines", func() bool {
-		return strings.Contains(visit(t, b, "wazuh", "wazuh").get("/").text(), "127.0.0.9")
+		return strings.Contains(visit(t, b, "wazuh", "wazuh").get("/page/nodes").text(), "127.0.0.9")
 	})
-	page := visit(t, b, apitest.User, apitest.UserPassword).get("/").text()
+	page := visit(t, b, apitest.User, apitest.UserPassword).get("/page/nodes").text()
 	if strings.Contains(page, "web-01") || strings.Contains(page, "127.0.0.9") || !strings.Contains(page, "Some machines are refused") {
 		t.Errorf("a user without access to the agent reads: %s", page)
 	}

@@ -226,7 +226,7 @@ func (o *observer) expectEverywhere(t *testing.T, fault healthFault) {
 	}
 	var tasks []string
 	showsOnlyTheFault := func() bool {
-		overview, err := o.page.send(t.Context(), http.MethodGet, "/", "", http.Header{})
+		overview, err := o.page.send(t.Context(), http.MethodGet, "/page/nodes", "", http.Header{})
 		check.Must(t, err)
 		page, _, _ := strings.Cut(html.UnescapeString(overview.html), `id="more-tasks"`)
 		tasks = strings.Split(page, `<li class="task `)[1:]

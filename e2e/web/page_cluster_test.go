@@ -61,7 +61,7 @@ func checkRealCluster(t *testing.T, o apitest.Options) {
 	onMaster := newVisitor(t, master.URL, master.Client().HTTP)
 	onMaster.client.Jar = v.client.Jar // send the same cookies to another node, as happens behind a load balancer
 	for _, v := range []*visitor{v, onMaster} {
-		await(v, "/", "worker2 is down.").expect(200, "mine.xml has an error in line 3", "worker2 Worker Down", "Never connected")
+		await(v, "/page/nodes", "worker2 is down.").expect(200, "mine.xml has an error in line 3", "worker2 Worker Down", "Never connected")
 		v.get("/page/nodes/worker1").expect(200, "Testudo", "Free disk", "Check of files", "Latest warnings and errors", "!can’t be read")
 		v.get("/page/nodes/worker2").expect(200, "testudo ctl forget worker2", "What the master logged", "!can’t be read")
 		v.get("/page/rules").expect(200, "3 <descr>x</descr>Invalid option 'descr'", "example_rules.xml", "worker1 Loaded")
@@ -70,7 +70,8 @@ func checkRealCluster(t *testing.T, o apitest.Options) {
 	}
 
 	master.Stop()
-	await(v, "/", "worker1 can’t reach the master.").expect(200, "master-node Master Unreachable")
+	await(v, "/page/nodes", "worker1 can’t reach the master.").expect(200, "master-node Master Unreachable")
+	await(v, "/", "worker1 can’t reach the master.").expect(200, "!Nothing needs you")
 	await(v, "/page/rules", "This page needs the master").expect(503)
 	intruder.header.Del("Cookie")
 	intruder.logIn(apitest.Admin, apitest.AdminPassword, "").expect(503, "worker1 can’t reach the master")

@@ -178,7 +178,7 @@ func testNumbers(t *testing.T, o *office, admin *siteUser) {
 	}
 	expectView(t, admin.get("/page/rules/search"), 200, "Rules 1 to 40 of "+withCommas(all))
 	o.Wait("the overview counts the agents", func() bool {
-		return strings.Contains(admin.get("/").text(), "Active2 of 3 Disconnected0 Never connected1 Pending0")
+		return strings.Contains(admin.get("/page/nodes").text(), "Active2 of 3 Disconnected0 Never connected1 Pending0")
 	})
 	expectView(t, admin.get("/page/groups?q=default"), 200, strconv.Itoa(o.total("/agents?group=default"))+" agents")
 

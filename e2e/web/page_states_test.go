@@ -80,30 +80,29 @@ var clusterStates = []struct {
 	views map[string][]string
 }{
 	{"well", func(*world) {}, map[string][]string{
-		"/": {
+		"/page/nodes": {
 			"The cluster is well. All three nodes work and have the same files. 3,600 of 3,602 agents are active.",
-			"mgr-02 Worker Well 1,200 8,412 41% In sync",
+			"mgr-02 Worker Well 1,200 8,412 41% In sync", "612 GB about 212 days 192.0.2.2 Testudo 1.0 1 h ago", "!to do",
 		},
-		"/page/nodes":        {"All three nodes work.", "612 GB about 212 days 192.0.2.2 Testudo 1.0 1 h ago", "!to do"},
 		"/page/nodes/mgr-03": {"mgr-03 works. Its files are in sync with the master.", "612 GB of 960 GB Disk lasts about 212 days"},
 		"/page/groups":       {"the same on all nodes", "web 1,204 agents agent.conf In sync 1 h ago 14 kB", "No files yet.", "!merged.mg"},
 		"/page/rules":        {"the same on all nodes", "local.xml In sync 1 h ago 14 kB Rules", "mgr-03 Loaded without errors 1 h ago 626"},
 	}},
 	{"a single node", func(w *world) { w.cluster.Nodes = w.cluster.Nodes[:1] }, map[string][]string{
-		"/": {"The cluster is well. mgr-01 works."},
+		"/page/nodes": {"The cluster is well. mgr-01 works."},
 	}},
 	{"too many files", func(w *world) { w.files.Truncated = true }, map[string][]string{
 		"/page/rules": {"The listed files are the same", "There are more files"},
 	}},
 	{"a change is on its way", func(w *world) { lagBehind(w, time.Now().Add(time.Hour)) }, map[string][]string{
-		"/":           {"The cluster is well.", "!the same files"},
+		"/page/nodes": {"The cluster is well.", "!the same files"},
 		"/page/rules": {"Two files are on their way", "local.xml On its way"},
 	}},
 	{"a worker is behind", func(w *world) { lagBehind(w, hourAgo()) }, map[string][]string{
-		"/":                  {"The cluster works. One thing needs attention.", "mgr-03 is 4 files behind the master", "testudo doctor mgr-03"},
-		"/page/nodes":        {"mgr-03 needs attention.", "1 thing to do"},
+		"/page/nodes":        {"The cluster works. One thing needs attention.", "mgr-03 is 4 files behind the master", "testudo doctor mgr-03"},
+		"/":                  {"The cluster works. One thing needs attention. mgr-03 is 4 files behind the master. See what to do", "!testudo doctor"},
 		"/page/nodes/mgr-03": {"mgr-03 is 4 files behind the master. What to do", "etc/lists/blocked 14 kB"},
-		"/page/groups":       {"Two files are out of date on mgr-03.", "merged.mg Out of sync on mgr-03"},
+		"/page/groups":       {"Two files are out of date on mgr-03.", "merged.mg Out of sync on mgr-03", "1 thing to do"},
 		"/page/rules":        {"blocked Out of sync on mgr-03"},
 	}},
 	{"broken files", func(w *world) {
@@ -113,7 +112,7 @@ var clusterStates = []struct {
 		master.Ruleset.Fault = &clusterview.Fault{Path: "etc/rules/local.xml", Line: 41}
 		master.Conditions = append(master.Conditions, status.Condition{Name: "ruleset-broken", CoveredBy: []string{master.Conditions[0].Name}})
 	}, map[string][]string{
-		"/":            {"Two things need attention.", "local.xml has an error in line 41", "Correct etc/rules/local.xml on mgr-01."},
+		"/page/nodes":  {"Two things need attention.", "local.xml has an error in line 41", "Correct etc/rules/local.xml on mgr-01."},
 		"/page/rules":  {"40 <rule> 41 <descr>Invalid option", "local.xml Not in use", "mgr-01 Uses its last good ruleset"},
 		"/page/groups": {"agent.conf of group web has an error in line 41.", "Element not closed"},
 	}},
@@ -121,7 +120,7 @@ var clusterStates = []struct {
 		w.cluster.Nodes[2].Vitals.Ruleset = &clusterview.Ruleset{Fault: &clusterview.Fault{Path: "ruleset/rules/a.xml", Reason: "can't be read"}}
 		w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Name: "ruleset-broken", Severity: status.Critical}}
 	}, map[string][]string{
-		"/":           {"The cluster works only in part.", "a.xml has an error", "no events are analysed", "Correct ruleset/rules/a.xml on mgr-03."},
+		"/page/nodes": {"The cluster works only in part.", "a.xml has an error", "no events are analysed", "Correct ruleset/rules/a.xml on mgr-03."},
 		"/page/rules": {"The ruleset can’t be loaded on mgr-03.", "mgr-03 No ruleset never 0"},
 	}},
 	{"conditions", func(w *world) {
@@ -130,7 +129,7 @@ var clusterStates = []struct {
 		w.cluster.Nodes[1].Vitals.Conditions = status.Conditions{mail}
 		w.cluster.Nodes[2].Vitals.Conditions = status.Conditions{{Severity: status.Critical, Detail: "disk full"}}
 	}, map[string][]string{
-		"/": {
+		"/page/nodes": {
 			"Two things need attention. The most urgent comes first. A node needs attention Disk full.",
 			"Can't deliver alerts to mail Timeout. Run testudo doctor there. Reported by mgr-01, mgr-02.",
 			"mgr-03 Worker Works in part",
@@ -144,22 +143,30 @@ var clusterStates = []struct {
 		"/page/nodes/mgr-02": {"!Destinations of alerts"},
 		"/page/nodes/mgr-03": {"Latest error indexer Fails 1.5 GB", "!mail ops"},
 	}},
+	{"like conditions", func(w *world) {
+		for _, feed := range []string{"debian", "ubuntu", "kev"} {
+			v := w.cluster.Nodes[0].Vitals
+			v.Conditions = append(v.Conditions, status.Condition{Name: "feed-old:" + feed, Title: "A feed is old", Detail: feed + " is old", Remedy: "update it"})
+		}
+	}, map[string][]string{
+		"/page/nodes": {"One thing needs attention.", "A feed is old Debian is old.", "Ubuntu is old.", "!Update it. Update it."},
+	}},
 	{"many conditions", func(w *world) {
 		for i := range 20 {
 			v := w.cluster.Nodes[1].Vitals
 			v.Conditions = append(v.Conditions, status.Condition{Detail: fmt.Sprint("problem ", i)})
 		}
 	}, map[string][]string{
-		"/":                  {"20 things need attention", "8 more things to do", "!Problem 19"},
+		"/page/nodes":        {"20 things need attention", "8 more things to do", "!Problem 19"},
 		"/page/nodes/mgr-02": {"Problem 19"},
 	}},
 	{"a worker is silent", func(w *world) { w.silent, w.cluster.Nodes[2].Vitals = "mgr-03", nil }, map[string][]string{
-		"/":                  {"mgr-03 doesn’t answer", "mgr-03 Worker Doesn’t answer 1,200 no data", "!more things"},
+		"/page/nodes":        {"mgr-03 doesn’t answer", "mgr-03 Worker Doesn’t answer 1,200 no data", "!more things"},
 		"/page/nodes/mgr-03": {"mgr-03 is connected, but doesn’t answer."},
 	}},
 	{"a worker is down", func(w *world) { lagBehind(w, hourAgo()); loseWorker(w); w.log = []string{"ERROR: reset"} }, map[string][]string{
-		"/":                  {"mgr-03 is down. The master lost contact with it 1 h ago. The other two nodes are connected.", "testudo ctl forget mgr-03", "count as active"},
-		"/page/nodes":        {"mgr-03 Worker Down no data"},
+		"/page/nodes":        {"mgr-03 is down. The master lost contact with it 1 h ago. The other two nodes are connected.", "testudo ctl forget mgr-03", "count as active"},
+		"/":                  {"mgr-03 is down. Bring back mgr-03."},
 		"/page/nodes/mgr-03": {"What the master logged about it", "ERROR: reset", "known to lack", "!Agents 0"},
 		"/page/rules":        {"the same on all connected nodes", "Out of sync on mgr-03 That node is down."},
 	}},
@@ -168,12 +175,12 @@ var clusterStates = []struct {
 		w.findings[2] = []health.Finding{{Text: "Wrong cluster."}}
 		w.findings[0] = []health.Finding{{Severity: health.Warning, Kind: health.UndecryptablePeer, Text: "It has a different cluster key.", Remedy: "Set the key."}}
 	}, map[string][]string{
-		"/":                  {"The master refuses mgr-03 Wrong cluster.", "A peer can't join the cluster It has a different cluster key. Set the key."},
+		"/page/nodes":        {"The master refuses mgr-03 Wrong cluster.", "A peer can't join the cluster It has a different cluster key. Set the key."},
 		"/page/nodes/mgr-03": {"mgr-03 is refused by the master."},
 		"/page/rules":        {"the same on all connected nodes"},
 	}},
 	{"no master", loseMaster, map[string][]string{
-		"/": {
+		"/page/nodes": {
 			"mgr-02 can’t reach the master. This began 1 h ago.", "The connection is refused.", "Until the master is back",
 			"mgr-01 Master Unreachable", "mgr-03 Worker Unknown", "!Never connected",
 		},
@@ -181,29 +188,29 @@ var clusterStates = []struct {
 		"/page/nodes/mgr-03": {"mgr-03 may or may not work."},
 	}},
 	{"an elected master", func(w *world) { elect(w) }, map[string][]string{
-		"/": {"mgr-01 is the master, in election term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Well", "!ossec.conf"},
+		"/page/nodes": {"mgr-01 is the master, in election term 4. Reason for the last change: mgr-02 stopped. It took over 1 h ago.", "mgr-02 Standby Well", "!ossec.conf"},
 	}},
 	{"members of the election are down", func(w *world) { elect(w, "mgr-03", "site-c"); loseWorker(w) }, map[string][]string{
-		"/": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "The standby site-c (192.0.2.9:1516) doesn't answer"},
+		"/page/nodes": {"The standby mgr-03 (192.0.2.9:1516) doesn't answer", "testudo ctl masters remove mgr-03", "The standby site-c (192.0.2.9:1516) doesn't answer"},
 	}},
 	{"no majority", func(w *world) {
 		loseMaster(w)
 		w.cluster.Nodes[1].Vitals.Election = health.DescribeElection(&replica.Status{Name: "mgr-02", Members: []replica.Member{{Voter: true}, {Voter: true}, {Voter: true}}})
 	}, map[string][]string{
-		"/": {"mgr-02 doesn't reach a majority of the 3 voters", health.StillWorks, "!no other node takes its place"},
+		"/page/nodes": {"mgr-02 doesn't reach a majority of the 3 voters", health.StillWorks, "!no other node takes its place"},
 	}},
 	{"a plain worker has lost an elected master", func(w *world) { loseMaster(w); w.cluster.Nodes[1].Vitals.Eligible = []string{"mgr-01", "mgr-03"} }, map[string][]string{
-		"/": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},
+		"/page/nodes": {"The master is elected. To see whether there is one, run this on one of mgr-01 and mgr-03", "!no other node takes its place"},
 	}},
 	{"a Wazuh worker", func(w *world) { w.cluster.Nodes[2].Testudo, w.cluster.Nodes[2].Vitals = false, nil }, map[string][]string{
-		"/":                  {"No problem is known. All three nodes are connected. Not everything is known about mgr-03", "mgr-03 Worker Connected 1,200 no data no data In sync"},
+		"/page/nodes":        {"No problem is known. All three nodes are connected. Not everything is known about mgr-03", "mgr-03 Worker Connected 1,200 no data no data In sync"},
 		"/page/nodes/mgr-03": {"mgr-03 is connected.", "Wazuh 4.7.5", "!warnings and errors"},
 	}},
 	{"a Wazuh master", func(w *world) {
 		w.cluster.Basic, w.files.Local = true, true
 		w.cluster.Nodes[0].Testudo, w.cluster.Nodes[0].Vitals = false, nil
 	}, map[string][]string{
-		"/":            {"No problem is known.", "a node that has left isn’t listed", "!is well"},
+		"/page/nodes":  {"No problem is known.", "a node that has left isn’t listed", "!is well"},
 		"/page/groups": {"these are the copies on mgr-02", "agent.conf Unknown", "!In sync"},
 	}},
 }
@@ -281,8 +288,8 @@ func TestViews_ObeyPermissions(t *testing.T) {
 
 	v = troubled(`{"rbac_mode":"white","cluster:read":{"node:id:mgr-02":"allow"},"lists:read":{"list:file:*":"allow"},
 		"group:read":{"group:id:default":"allow"}}`)
-	v.get("/").expect(200, "The part of the cluster that you may see is well.", "!mgr-01", "!mgr-03", "!Never connected")
-	v.get("/page/nodes").expect(200, "other nodes, which you may not see", "!mgr-01", "!mgr-03", "!indexer")
+	v.get("/").expectRedirect("/page/nodes")
+	v.get("/page/nodes").expect(200, "The part of the cluster that you may see is well.", "!Never connected", "other nodes, which you may not see", "!mgr-01", "!mgr-03", "!indexer")
 	v.get("/page/nodes/mgr-02").expect(200, "!mgr-01")
 	v.get("/page/nodes/mgr-01").expect(403)
 	v.get("/page/rules").expect(200, "blocked Out of sync on another node", "!mgr-03", "!local.xml", "!secret")
@@ -336,7 +343,7 @@ func TestViews_ShareTheirData(t *testing.T) {
 		for round := 1; round <= 2; round++ {
 			var pages sync.WaitGroup
 			for range 20 {
-				pages.Go(func() { v.get("/").expect(200); v.get("/page/groups").expect(200) })
+				pages.Go(func() { v.get("/page/nodes").expect(200); v.get("/page/groups").expect(200) })
 			}
 			pages.Wait()
 			for _, call := range []string{"Cluster", "Files", "GET /groups", "GET /agents/summary/status"} {

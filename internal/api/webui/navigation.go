@@ -96,11 +96,14 @@ func (r *request) navigation() (items []menuItem) {
 	return items
 }
 
-// leaveOverview redirects a user who may see no agent to the first section of their navigation.
+// leaveOverview redirects a user who may see no agent to the nodes, or else to their first section.
 func leaveOverview(r *request) (content, error) {
 	items := r.navigation()
 	if len(items) == 0 || r.isUpdate() { // a shared update can't redirect
 		return content{}, denied("the overview", agentRead)
+	}
+	if readsNodes(r.who.Permissions) {
+		return content{redirect: prefix + "nodes"}, nil
 	}
 	return content{redirect: items[0].Path}, nil
 }

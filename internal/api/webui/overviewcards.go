@@ -2,6 +2,7 @@ package webui
 
 import (
 	"cmp"
+	"net/url"
 
 	"testudo/internal/api/functions/posture"
 	"testudo/internal/installation/agent"
@@ -120,7 +121,7 @@ func (c *figureCard) showExploited(e *posture.Exploited) {
 	}
 	c.Detail = "on " + count(e.Hosts, "host", "hosts")
 	for _, u := range e.Updates[:min(len(e.Updates), itemsPerCard)] {
-		path := address(c.Path+"/agents", nil, "update", u.Name, "status", "all")
+		path := address(c.Path+"/agents", url.Values{"status": {"all"}}, "update", u.Name)
 		c.Items = append(c.Items, cardItem{link{u.Name, path}, count(u.Hosts, "host", "hosts")})
 	}
 }
