@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"testudo/internal/analysis/alerts/alert"
 	"testudo/internal/analysis/alerts/alertwriter"
+	"testudo/internal/analysis/alerts/archivegaps"
 	"testudo/internal/analysis/alerts/output"
 	"testudo/internal/analysis/alerts/statistics"
 	"testudo/internal/analysis/author/logtest"
@@ -32,10 +34,18 @@ func (s *Service) Use(a *config.Analysis, labels output.Labels) error {
 		if err := s.output.Use(s.outputOptions(a, labels)); err != nil {
 			return err
 		}
+		s.noteArchives(a)
 	}
 	s.setSettings(a)
 	s.c.Labels = labels
 	return nil
+}
+
+// noteArchives records whether archives.json is written from now on.
+func (s *Service) noteArchives(a *config.Analysis) {
+	if err := archivegaps.Note(s.c.Home, a.JSONArchives, time.Now()); err != nil {
+		s.log.Warn("Can't record that the archives are on or off, so searches may name the periods without them only to the day.", "error", err)
+	}
 }
 
 // pause holds all workers between two batches until resume is called. The caller holds s.using.

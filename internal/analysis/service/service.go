@@ -391,6 +391,7 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	if s.output, err = output.Open(s.outputOptions(s.settings.Load(), s.c.Labels), s.engine); err != nil {
 		return errors.Join(err, s.engine.Close())
 	}
+	s.noteArchives(s.settings.Load())
 	for _, w := range s.workers {
 		w.output = s.output.Worker()
 		if s.c.Modules != nil {

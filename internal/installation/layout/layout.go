@@ -154,6 +154,7 @@ const (
 	AlertsLog     = "logs/alerts/alerts.log"
 	ArchivesDir   = "logs/archives"
 	ArchivesJSON  = "logs/archives/archives.json"
+	ArchiveGaps   = "logs/archives/.gaps"
 	FirewallDir   = "logs/firewall"
 	ClusterLog    = "logs/cluster.log" // the node's own log
 	ClusterLogDir = "logs/cluster"     // its archives from past days

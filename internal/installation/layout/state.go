@@ -113,6 +113,7 @@ var rows = []Row{
 	{RetentionNotices, History, ToNode},
 	{RetentionWaits, LeftOut, ToNode},
 	{"logs/*/.index", LeftOut, Stays},
+	{ArchiveGaps, History, ToNode},
 	{AlertsDir + "/alerts.*", LeftOut, Stays}, // hard links to today's files, like the next two
 	{ArchivesDir + "/archives.*", LeftOut, Stays},
 	{FirewallDir + "/firewall.*", LeftOut, Stays},

@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"strings"
 
+	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/jsontext"
 )
@@ -82,7 +83,7 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 	}
 	early := e.HasProgram || e.Stamp != "" || e.Sender != ""
 	if early {
-		dst = appendPredecoder(dst, e, sender, hasSender)
+		dst = appendPredecoder(dst, e, sender, hasSender, o)
 	}
 	o.cut(dst)
 	dst = appendDecoder(dst, e.Decoder)
@@ -92,7 +93,7 @@ func (r *Renderer) AppendOutlined(dst []byte, e *event.Event, v *event.Verdict, 
 	o.cut(dst)
 	dst = r.appendData(dst, e, o)
 	if hasSender && !early {
-		dst = appendPredecoder(dst, e, sender, hasSender)
+		dst = appendPredecoder(dst, e, sender, hasSender, o)
 	}
 	if place, ok := shortLocation(e.Location); ok {
 		dst = appendMember(dst, `,"location":`, place)
@@ -229,7 +230,9 @@ func appendEarlier(dst []byte, v *event.Verdict) []byte {
 	return append(dst, '"')
 }
 
-func appendPredecoder(dst []byte, e *event.Event, sender string, hasSender bool) []byte {
+var headerHostPath = []byte(alertquery.HeaderHost)
+
+func appendPredecoder(dst []byte, e *event.Event, sender string, hasSender bool, o *Outline) []byte {
 	dst = append(dst, `,"predecoder":{`...)
 	start := len(dst)
 	if e.HasProgram {
@@ -238,10 +241,14 @@ func appendPredecoder(dst []byte, e *event.Event, sender string, hasSender bool)
 	if e.Stamp != "" {
 		dst = appendMember(dst, `,"timestamp":`, e.Stamp)
 	}
-	if hasSender {
-		dst = appendMember(dst, `,"hostname":`, sender)
+	if !hasSender {
+		return append(dropComma(dst, start), '}')
 	}
-	return append(dropComma(dst, start), '}')
+	dst = dropComma(append(dst, `,"hostname":`...), start)
+	valueStart := len(dst)
+	dst = jsontext.AppendValid(dst, sender)
+	o.noteMember(headerHostPath, dst, valueStart)
+	return append(dst, '}')
 }
 
 // dropComma removes the comma before the first member of the object that begins

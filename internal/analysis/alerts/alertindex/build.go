@@ -36,10 +36,10 @@ func (r *Reader) build(e *Extent, visit func(path, value []byte)) *Block {
 			b.lists.leaveOutEcho(line)
 			tags, _ := b.tags.Add(b.lists.of[alertquery.Tags])
 			b.addRecord(&b.record, tags, offset)
-			b.addLists(b.lists.of[alertquery.Addresses], b.lists.of[alertquery.Accounts])
+			b.addLists(b.lists.of[alertquery.Addresses], b.lists.of[alertquery.Accounts], b.lists.of[alertquery.Hosts])
 		} else if len(bytes.Trim(line, " \t\r\n")) > 0 && !b.endsDamaged() { // a run of damaged lines is one row
 			b.addRow(0, Damaged, 0, offset)
-			b.addLists(nil, nil)
+			b.addLists(nil, nil, nil)
 		}
 		offset += len(line)
 	}
@@ -121,9 +121,10 @@ func (b *builder) addRow(time, kind, source uint64, offset int) {
 }
 
 // addLists adds the values of the last row.
-func (b *builder) addLists(addresses, accounts list) {
+func (b *builder) addLists(addresses, accounts, hosts list) {
 	b.columns[alertquery.Addresses].add(addresses)
 	b.columns[alertquery.Accounts].add(accounts)
+	b.columns[alertquery.Hosts].add(hosts)
 }
 
 func (b *builder) kindOf(rec *Record, tags int) uint64 {

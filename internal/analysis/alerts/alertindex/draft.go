@@ -117,6 +117,8 @@ func (d *Draft) addValues(r *row, text []byte, o *alert.Outline) {
 	r.addressEnd = int32(len(d.values))
 	d.values = append(d.values, d.lists.of[alertquery.Accounts]...)
 	r.accountEnd = int32(len(d.values))
+	d.values = append(d.values, d.lists.of[alertquery.Hosts]...)
+	r.hostEnd = int32(len(d.values))
 	if o.HasOwnTags {
 		d.ownTags += len(o.Tags)
 	}

@@ -104,11 +104,13 @@ const EchoWord = "extra_args"
 // hasEchoWord looks for the word from its rare "x" on, which is several times as fast.
 func hasEchoWord(text []byte) bool { return bytes.Contains(text, []byte(EchoWord[1:])) }
 
-// leaveOutEcho makes the addresses and accounts unknown if the record's line has EchoWord.
+// leaveOutEcho makes the addresses, accounts and hosts unknown if the record's line has EchoWord.
 func (all *lists) leaveOutEcho(line []byte) {
 	addresses, accounts := &all.of[alertquery.Addresses], &all.of[alertquery.Accounts]
-	if len(*addresses)+len(*accounts) > 0 && (all.isEchoing || hasEchoWord(line)) {
+	hosts := &all.of[alertquery.Hosts]
+	if len(*addresses)+len(*accounts)+len(*hosts) > 0 && (all.isEchoing || hasEchoWord(line)) {
 		addresses.setUnknown()
 		accounts.setUnknown()
+		hosts.setUnknown()
 	}
 }

@@ -20,7 +20,7 @@ type piece struct {
 	names []byte
 	words []uint64 // in the order in which they first appear
 
-	values  []byte // for each row, the list of its addresses and that of its accounts
+	values  []byte // for each row, the lists of its addresses, its accounts and its hosts
 	ownTags int    // the bytes of the tags that aren't shared with a rule
 }
 
@@ -31,6 +31,7 @@ type row struct {
 	agent                  agent.ID
 	end, nameEnd, wordEnd  int32
 	addressEnd, accountEnd int32
+	hostEnd                int32
 	sum                    uint32
 	tags                   string // see alert.Outline
 }
@@ -164,7 +165,7 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 			name := p.names[previous.nameEnd:last.nameEnd]
 			record := Record{Time: last.time, Rule: int(last.rule), Level: int(last.level), Agent: last.agent, Name: name}
 			b.addRecord(&record, b.tagsOf(last.tags), e.Size)
-			b.addLists(p.values[previous.accountEnd:last.addressEnd], p.values[last.addressEnd:last.accountEnd])
+			b.addLists(p.values[previous.hostEnd:last.addressEnd], p.values[last.addressEnd:last.accountEnd], p.values[last.accountEnd:last.hostEnd])
 			e.Size += int(last.end - previous.end)
 		}
 		for _, word := range p.words[:last.wordEnd] {

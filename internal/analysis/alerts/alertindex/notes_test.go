@@ -279,7 +279,7 @@ func FuzzDraft(f *testing.F) {
 		var built Reader
 		built.builder.reset(true)
 		built.builder.addRecord(&rec, built.builder.tagsOf(r.tags), 0)
-		built.builder.addLists(d.draft.values[:r.addressEnd], d.draft.values[r.addressEnd:r.accountEnd])
+		built.builder.addLists(d.draft.values[:r.addressEnd], d.draft.values[r.addressEnd:r.accountEnd], d.draft.values[r.accountEnd:r.hostEnd])
 		expectValuesOf(t, built.finishBlock(new(Extent), len(d.text)), 0, d.text)
 	})
 }

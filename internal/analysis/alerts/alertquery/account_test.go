@@ -139,7 +139,7 @@ func TestFields_KeepTheirNumbers(t *testing.T) {
 	for _, f := range indexedFields {
 		fmt.Fprintln(&list, f.path, f.column)
 	}
-	if sum := crc32.ChecksumIEEE([]byte(list.String())); sum != 0x9f655a26 || len(indexedFields) > 256 {
+	if sum := crc32.ChecksumIEEE([]byte(list.String())); sum != 0x3517890 || len(indexedFields) > 256 {
 		t.Errorf("the indexed fields have changed; raise alertindex's valuesVersion, and then expect %#x here", sum)
 	}
 }

@@ -58,11 +58,18 @@ func (p *parser) condition(field name) *Expr {
 	if field.text == "" {
 		field.paths = []string{""}
 	}
-	if _, err := agent.ParseID(text); field.text == agentAlias && (err == nil || e.Op == Range) {
+	_, notID := agent.ParseID(text)
+	switch namesAgent := field.text == agentAlias || field.text == Host; {
+	case namesAgent && (notID == nil || e.Op == Range):
 		field.paths = []string{AgentID} // an agent chooses its name, so it must not pose as another's ID
-	}
-	if field.text == addressAlias {
-		field.paths = addressFields
+	case field.text == Host:
+		return p.hostCondition(e, v)
+	case field.text == addressAlias:
+		field.paths = SourceFields
+	case field.text == IP:
+		return p.addressCondition(e, addressFields, v)
+	case field.text == targetAlias:
+		return p.addressCondition(e, destinationFields, v)
 	}
 	e.IsOfUser = field.text == User
 	if e.IsOfUser && e.Op == Pattern {
@@ -80,6 +87,39 @@ func (p *parser) condition(field name) *Expr {
 	if field.text == mitreAlias && e.Op == Pattern && len(e.Parts) == 1 { // a technique includes its sub-techniques
 		e.Parts = []string{text + ".", ""}
 		alternatives = append(alternatives, p.forField(e, field.paths[0], v))
+	}
+	return combine(Or, alternatives)
+}
+
+// addressCondition applies e to several fields. A whole address becomes a network of one address,
+// which matches it in any spelling.
+func (p *parser) addressCondition(e Expr, paths []string, v value) *Expr {
+	if e.Op == Pattern && len(e.Parts) == 1 {
+		address, ok := ParseAddress(e.Parts[0])
+		if !ok {
+			return p.fail(v.start, v.end, "Write a whole address, a network such as 10.0.0.0/8, or a pattern such as 10.1.*.")
+		}
+		e = Expr{Op: Network, Prefix: netip.PrefixFrom(address, address.BitLen())}
+	}
+	alternatives := make([]*Expr, len(paths))
+	for i, path := range paths {
+		alternatives[i] = p.forField(e, path, v)
+	}
+	return combine(Or, alternatives)
+}
+
+// hostCondition applies e to the fields of Host. A name without dots also finds the host with a domain.
+func (p *parser) hostCondition(e Expr, v value) *Expr {
+	forms := []Expr{e}
+	if e.Op == Pattern && len(e.Parts) == 1 && !strings.Contains(e.Parts[0], ".") {
+		forms = append(forms, Expr{Op: Pattern, Parts: []string{e.Parts[0] + ".", ""}})
+	}
+	var alternatives []*Expr
+	for _, form := range forms {
+		alternatives = append(alternatives, p.forField(form, AgentName, v))
+		for _, path := range hostFields {
+			alternatives = append(alternatives, p.forField(form, path, v))
+		}
 	}
 	return combine(Or, alternatives)
 }

@@ -31,13 +31,24 @@ const (
 
 	countryAlias = "country"
 	addressAlias = "srcip"
+	targetAlias  = "dstip"
+)
+
+// HeaderHost is the field with the host in a line's syslog header.
+const HeaderHost = "predecoder.hostname"
+
+// Short names that Testudo 0.4 lacks.
+const (
+	IP   = "ip"   // an address as the source or the destination, in any spelling
+	Host = "host" // the agent or device, or the host that the line names
 )
 
 // aliases lists the short names of fields. A condition holds if it holds for any of the paths.
 var aliases = map[string][]string{
 	countryAlias: {"GeoLocation.country_code"}, "asn": {"GeoLocation.asn"},
 	"level": {RuleLevel}, "rule": {RuleID}, mitreAlias: {"rule.mitre.id"}, agentAlias: {AgentName},
-	addressAlias: addressFields[:countedAddresses], User: accountPaths(),
+	addressAlias: SourceFields[:countedAddresses], User: accountPaths(),
+	targetAlias: destinationFields[:1], IP: slices.Concat(SourceFields[:countedAddresses], destinationFields[:1]), Host: {AgentName},
 }
 
 // members lists what an alert can hold at its top level. An object is listed with its
@@ -84,20 +95,5 @@ func Paths(name string) ([]string, error) {
 	case known != nil:
 		return nil, fmt.Errorf("alerts have no field %q; %s has %s", name, top, strings.Join(known, ", "))
 	}
-	return nil, fmt.Errorf("alerts have no field %q; did you mean %s?", name, suggest(name))
-}
-
-// suggest returns the name that the writer of an unknown one most likely meant.
-func suggest(name string) string {
-	top, _, _ := strings.Cut(name, ".")
-	names := []string{groupAlias, nodeAlias}
-	for _, table := range []map[string][]string{aliases, members} {
-		for known := range table {
-			names = append(names, known)
-		}
-	}
-	if near := spelling.Closest(top, names); len(near) > 0 && len(top) > 2 {
-		return near[0] + name[len(top):]
-	}
-	return "data." + name
+	return nil, unknownField(name)
 }

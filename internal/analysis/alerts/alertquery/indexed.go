@@ -10,8 +10,9 @@ type Column uint8
 // The columns, and their number.
 const (
 	Tags      Column = iota // the rule's groups, techniques and compliance tags
-	Addresses               // the fields of "srcip"
+	Addresses               // the fields of "ip"
 	Accounts                // the fields of "user", and their domains
+	Hosts                   // the fields of "host", except the agent's name
 	Columns
 )
 
@@ -20,10 +21,10 @@ var tagFields = []string{
 	"rule.pci_dss", "rule.gdpr", "rule.hipaa", "rule.nist_800_53", "rule.tsc", "rule.gpg13", "rule.cis",
 }
 
-// addressFields lists the fields of the short name "srcip". Top values count only the first
+// SourceFields lists the fields of the short name "srcip". Top values count only the first
 // countedAddresses, because one alert can spell a client in two ways. The others are for alerts of
 // Wazuh's ruleset, which lack the common fields.
-var addressFields = []string{
+var SourceFields = []string{
 	"data.srcip", winData + "ipAddress",
 	"data.src_ip", "data.remip", "data.source_address", winData + "sourceIp",
 	"data.aws.sourceIPAddress", "data.aws.client_ip", "data.aws.httpRequest.clientIp",
@@ -33,6 +34,18 @@ var addressFields = []string{
 }
 
 const countedAddresses = 2
+
+// destinationFields lists the fields of the short name "dstip". Top values count only the first.
+var destinationFields = []string{
+	"data.dstip", "data.dest_ip", "data.dst_ip", "data.destination_address", winData + "destinationIp", "data.aws.dstaddr",
+}
+
+// addressFields lists the fields of IP.
+var addressFields = slices.Concat(SourceFields, destinationFields)
+
+// hostFields lists the fields in which a line names its host. That differs from the agent if
+// the agent reads the logs of other machines.
+var hostFields = []string{HeaderHost, "data.system_name", "data.win.system.computer"}
 
 // Field is the number of an indexed field. Indexes store it, so a change of the fields or of their
 // order needs a new version of their format.
@@ -47,7 +60,7 @@ type indexedField struct {
 var indexedFields = listIndexedFields()
 
 func listIndexedFields() []indexedField {
-	fields := make([]indexedField, 0, len(addressFields)+len(tagFields)+2*len(AccountFields))
+	fields := make([]indexedField, 0, len(addressFields)+len(tagFields)+2*len(AccountFields)+len(hostFields))
 	for _, path := range addressFields {
 		fields = append(fields, indexedField{path: path, column: Addresses})
 	}
@@ -60,6 +73,9 @@ func listIndexedFields() []indexedField {
 		if f.DomainPath != "" && !slices.Contains(fields, domain) {
 			fields = append(fields, domain)
 		}
+	}
+	for _, path := range hostFields {
+		fields = append(fields, indexedField{path: path, column: Hosts})
 	}
 	return fields
 }

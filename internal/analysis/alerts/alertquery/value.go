@@ -124,18 +124,25 @@ func containsWords(text string, parts []string) bool {
 
 // isAddress reports whether text is an address in t's network, with or without a port.
 func (t *Test) isAddress(text string) bool {
+	a, _ := ParseAddress(text) // the zero address is in no network
+	return t.Prefix.Contains(a)
+}
+
+// ParseAddress reads an IP address as logs write it. It drops a port, a zone, and "::ffff:" before
+// an IPv4 address.
+func ParseAddress(text string) (netip.Addr, bool) {
 	if strings.Count(text, ":") < 2 && strings.Count(text, ".") != 3 { // an error would allocate
-		return false
+		return netip.Addr{}, false
 	}
 	a, err := netip.ParseAddr(text)
 	if err != nil {
-		withPort, _ := netip.ParseAddrPort(text) // the zero address is in no network
+		withPort, _ := netip.ParseAddrPort(text) // zero after an error
 		a = withPort.Addr()
 	}
 	if strings.Contains(text, ".") {
 		a = a.Unmap()
 	}
-	return t.Prefix.Contains(a.WithZone(""))
+	return a.WithZone(""), a.IsValid()
 }
 
 // containsAddress reports whether an address in t's network stands anywhere in text.

@@ -174,6 +174,9 @@ func (e *Expr) texts() []string {
 	case HasAccount:
 		return e.Name
 	case Network:
+		if e.Prefix.IsSingleIP() && e.Prefix.Addr().Is4() && !IsText(e.Field) { // in a text, a letter may precede it
+			return []string{e.Prefix.Addr().String()}
+		}
 		if whole := e.Prefix.Bits() / 8; e.Prefix.Addr().Is4() && whole > 0 {
 			return []string{"", strings.Join(strings.SplitAfter(e.Prefix.Addr().String(), ".")[:whole], ""), ""}
 		}

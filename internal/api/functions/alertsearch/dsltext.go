@@ -150,6 +150,9 @@ func networkPattern(p netip.Prefix, isText bool) string {
 		}
 		return `(\[?::ffff:)?` + strings.Join(groups, `\.`) + `(\]?:[0-9]+)?`
 	}
+	if p.IsSingleIP() && !isText {
+		return `\[?(` + spellingsOf(p.Addr()) + `)(%.*|\]:[0-9]+)?`
+	}
 	for i := 0; 8*i < p.Bits(); i += 2 {
 		low, high := span(int(bytes[i])<<8|int(bytes[i+1]), 8*i, 16)
 		if low == 0 || i == 14 { // "::" may stand for the group, or the address may end
@@ -175,4 +178,36 @@ func networkPattern(p netip.Prefix, isText bool) string {
 		return "(.*[^0-9a-fA-F:])?:?" + address + ".*"
 	}
 	return `\[?` + address + `(%.*|\]:[0-9]+)?`
+}
+
+// spellingsOf matches an IPv6 address with any leading zeros, and with "::" in any run of zeros.
+func spellingsOf(address netip.Addr) string {
+	const zero = "0+"
+	groups := strings.Split(address.StringExpanded(), ":")
+	for i, group := range groups {
+		groups[i] = "0*" + strings.TrimLeft(group, "0")
+		if group == "0000" {
+			groups[i] = zero
+		}
+	}
+	spellings := []string{strings.Join(groups, ":")}
+	for start := 0; start < len(groups); start++ {
+		end := start
+		for end < len(groups) && groups[end] == zero {
+			end++
+		}
+		if end > start {
+			before := strings.Join(groups[:start], ":") + "(:0+)*"
+			if start == 0 {
+				before = "(0+(:0+)*)?"
+			}
+			after := "(0+:)*" + strings.Join(groups[end:], ":")
+			if end == len(groups) {
+				after = "(0+(:0+)*)?"
+			}
+			spellings = append(spellings, before+"::"+after)
+			start = end
+		}
+	}
+	return strings.Join(spellings, "|")
 }

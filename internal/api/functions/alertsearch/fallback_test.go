@@ -83,7 +83,7 @@ func TestIndexerIsAskedOnlyIfNeeded(t *testing.T) {
 	wantGaps(t, w.ask(admin, Query{Since: "24h", Rows: 10, Bars: 24}))
 
 	w.nodes[1].Connected = false
-	wantGaps(t, w.ask(admin, Query{Since: "24h", Rows: 10, Archives: true}), "dead: It isn’t connected")
+	wantGaps(t, w.ask(admin, Query{Since: "24h", Rows: 10, Archives: true}), "dead: It isn’t connected", "master: It has kept no archives")
 	settings.Alerts = false
 	wantGaps(t, w.ask(admin, Query{Since: "24h", Rows: 10}), "dead: It isn’t connected")
 	if n := requests.Load(); n != 0 {

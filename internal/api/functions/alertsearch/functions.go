@@ -88,6 +88,8 @@ func (f Functions) find(ctx context.Context, c *dapi.Call, args requestArgs[requ
 	r.Withholds = true
 	r.KnowsRemoved = true
 	r.KnowsAccounts = true
+	r.KnowsArchiveGaps = true
+	r.Problems = append(r.Problems, f.Store.archiveProblems(&args.Request)...)
 	r.Problems = append(r.Problems, args.Request.accountProblems(args.Request.KnowsAccounts, askerLacksAccounts)...)
 	r.Uptime = time.Since(f.Store.started)
 	if args.Request.HasBucket {

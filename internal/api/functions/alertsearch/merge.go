@@ -48,6 +48,9 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 			p.Deleted = nil
 		}
 		out.add(p, r.Lost)
+		if r.Archives {
+			out.addArchiveNotes(p)
+		}
 		if r.State != "" && !p.HasStates && p.Counts.Total()+len(p.Rows) > 0 {
 			name := cmp.Or(p.node.Name, "The reader of the bucket")
 			out.Notes = append(out.Notes, name+noStates+" So its alerts count as open, and can’t be closed.")
@@ -61,6 +64,9 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 		out.Gaps = append(out.Gaps, Gap{Reason: unknown.Error()})
 	}
 	out.mergeRows(r.Rows, parts)
+	if r.Firsts {
+		out.Firsts = mergeFirsts(parts)
+	}
 	for i, field := range r.Top {
 		top, values := mergeTop(field, r.Values, tops[i])
 		out.Top = append(out.Top, top)

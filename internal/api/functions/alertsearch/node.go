@@ -7,6 +7,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/buildinfo"
+	"testudo/internal/platform/lazyregexp"
 )
 
 // errOutdated replaces an answer that lacks the flag Withholds, and so may hold data that the user
@@ -19,8 +20,9 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	r.KnowsAccounts = true
 	found, err := ask[reply](ctx, c, who, n, findFunction, "request", &r)
 	if err != nil {
-		return reply{}, err
+		return reply{}, explainNewName(err)
 	}
+	found.lacksArchiveGaps = r.Archives && r.Bucket == nil && !found.KnowsArchiveGaps
 	if !found.Withholds {
 		return reply{}, errOutdated
 	}
@@ -31,6 +33,18 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	}
 	found.Problems = append(found.Problems, r.accountProblems(found.KnowsAccounts, problem)...)
 	return r.checkStates(found)
+}
+
+// unknownName matches a node's refusal of a field. The asking node has accepted the query, so the
+// other node has an earlier release.
+var unknownName = lazyregexp.New(`lerts have no field \W*(ip|host|dstip)\b`)
+
+// explainNewName replaces the error of a node that doesn't know a short name.
+func explainNewName(err error) error {
+	if name := unknownName.FindStringSubmatch(err.Error()); name != nil {
+		return sentence("It runs an earlier release, which can’t search for “" + name[1] + "”. Upgrade it.")
+	}
+	return err
 }
 
 // lacksRemovedNote follows the name of a node whose reply lacks the flag KnowsRemoved.
@@ -75,7 +89,7 @@ func (c *Cluster) followOn(ctx context.Context, who User, n Node, r followReques
 	r.KnowsAccounts = true
 	found, err := ask[followReply](ctx, c, who, n, followFunction, "request", r)
 	if err != nil {
-		return followReply{}, err
+		return followReply{}, explainNewName(err)
 	}
 	if !found.Withholds {
 		return followReply{}, errOutdated

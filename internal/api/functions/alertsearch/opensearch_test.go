@@ -181,7 +181,7 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 	restricted := user(t, `{"rbac_mode":"black","agent:read":{"agent:id:000":"deny","agent:id:003":"deny"}}`)
 	for i, text := range []string{
 		"", "", "level:>=3 or agent:0", "agent:0", "not group:odd", "agent.id:*2 node:a", "data.port:7", "data.port:<7.5", "data.srcip:-2..10", "srcip:10.0.0.0/24",
-		"srcip:10.0.0.128/25", "srcip:fe80::/10", "srcip:2001:db8::/32", "rule.description:10.0.0.0/8", "rule.description:fe80::/10", "full_log:203.0.113.0/24",
+		"ip:10.0.0.200", "ip:2001:db8::7", "ip:febf::1", "ip:fe80::1", "host:web-002", "srcip:10.0.0.128/25", "srcip:fe80::/10", "srcip:2001:db8::/32", "rule.description:10.0.0.0/8", "rule.description:fe80::/10", "full_log:203.0.113.0/24",
 		`"failed password"`, "cmd", "cmd.exe", "10.0.0.1", "жук", `user:c:\temp\*`, "rule.mail:false", "not data.dstuser:*", "agent:WEB-00*",
 	} {
 		who := admin
@@ -205,7 +205,7 @@ func TestOpenSearch_DeadNodeGivesTheSameAnswer(t *testing.T) {
 		}
 		wantNote(t, got, "The alerts of a come from the indexer")
 	}
-	for text, want := range map[string]string{"srcip:::1/128": "IPv6 network", "full_log:1..2": "has the type text", "data.port:1*": "has the type long"} {
+	for text, want := range map[string]string{"srcip:::2/127": "IPv6 network", "full_log:1..2": "has the type text", "data.port:1*": "has the type long"} {
 		wantGaps(t, w.ask(admin, Query{Text: text, Since: "24h", Rows: 1}), want)
 	}
 	wantGaps(t, w.ask(admin, Query{Since: "24h", Top: []string{"full_log"}, Values: 1}), "can’t count the values of full_log")

@@ -56,9 +56,12 @@ type Query struct {
 	Top    []string `json:"top,omitempty"`    // count the values of these fields
 	Values int      `json:"values,omitempty"` // return this many values of each field
 	Groups int      `json:"groups,omitempty"` // return this many groups of one rule and one agent
+	Firsts bool     `json:"firsts,omitempty"` // fill in Result.Firsts
 }
 
-func (q *Query) readsAll() bool { return q.Count || q.Bars > 0 || len(q.Top) > 0 || q.Groups > 0 }
+func (q *Query) readsAll() bool {
+	return q.Count || q.Bars > 0 || len(q.Top) > 0 || q.Groups > 0 || q.Firsts
+}
 
 // Validate returns an error, worded for users, if q can't be searched for. A mistake in
 // q.Text is an *alertquery.Error, and a damaged cursor is ErrCursor.

@@ -132,6 +132,8 @@ type reply struct {
 	AnyLevel Counts `json:"any_level"`
 	Bars     []Bar  `json:"bars"`
 
+	Firsts map[int]time.Time `json:"firsts,omitempty"` // nil from Testudo 0.4 and from the indexer
+
 	Top    []nodeTop  `json:"top"`
 	Groups nodeGroups `json:"groups"`
 
@@ -150,5 +152,8 @@ type reply struct {
 	KnowsAccounts bool `json:"knows_accounts"`      // see accountProblems
 	Withholds     bool `json:"withholds"`           // always true; see errOutdated
 
-	lacksRemoved bool // set by the asking node; see lacksRemovedNote
+	KnowsArchiveGaps bool `json:"knows_archive_gaps"` // false from Testudo 0.4; see archiveProblems
+
+	lacksRemoved     bool // set by the asking node; see lacksRemovedNote
+	lacksArchiveGaps bool // likewise
 }

@@ -29,6 +29,10 @@ type Result struct {
 	FirstBar time.Time     // start of Bars[0]
 	Step     time.Duration // time that one Bar covers
 
+	// Firsts has the time of each rule's first match. It is nil if some matches come from the indexer,
+	// or from Testudo 0.4.
+	Firsts map[int]time.Time
+
 	Top []Top // one for each of Query.Top
 
 	Groups     []Group // those that most deserve a look come first

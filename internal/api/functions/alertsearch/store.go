@@ -104,9 +104,11 @@ func (s *Store) dir(archives bool) alertindex.Dir {
 	return alertindex.Dir{Home: s.cfg.Home, Archives: archives}
 }
 
+func (s *Store) isOff(archives bool) bool { return s.cfg.IsOff != nil && s.cfg.IsOff(archives) }
+
 func (s *Store) checkOutput(p *problems, d alertindex.Dir) {
 	switch {
-	case s.cfg.IsOff == nil || !s.cfg.IsOff(d.Archives):
+	case !s.isOff(d.Archives):
 	case d.Archives:
 		p.report("It doesn’t write archives.json. Set logall_json to yes in its ossec.conf.")
 	default:

@@ -2,6 +2,7 @@ package alertsearch
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -20,10 +21,11 @@ type tally struct {
 	bars             []Bar
 	tops             []*topCounter
 	groups           groupCounter
+	firsts           map[int]time.Time // by rule
 }
 
 func newTally(r *request) *tally {
-	t := &tally{request: r, floor: math.MinInt64, bars: make([]Bar, r.Chart.Count)}
+	t := &tally{request: r, floor: math.MinInt64, bars: make([]Bar, r.Chart.Count), firsts: map[int]time.Time{}}
 	t.cursor, _ = parseCursor(r.Cursor) // the request is valid
 	for _, name := range r.Top {
 		t.tops = append(t.tops, newTopCounter(name))
@@ -81,6 +83,9 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 	for i, top := range t.tops {
 		top.add(s, &values[i])
 	}
+	if t.Firsts {
+		t.noteFirsts(s)
+	}
 	if t.Groups > 0 {
 		t.groups.add(s, t.GroupAxis)
 	}
@@ -134,6 +139,7 @@ func (t *tally) fill(r *reply, w *wanted, past *history) (rows []*Row) {
 		r.Counts = t.counts
 		r.AnyLevel = t.anyLevel
 		r.Bars = slices.Clone(t.bars)
+		r.Firsts = maps.Clone(t.firsts)
 	}
 	for i, top := range t.tops {
 		var values []string

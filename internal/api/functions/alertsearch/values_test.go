@@ -145,7 +145,7 @@ func TestValues_CommonQuestionsReadNoAlerts(t *testing.T) {
 	n := w.nodes[0]
 	n.raise(daysAgo(1),
 		testAlert{age: day, agent: 1, data: `{"srcip":"192.0.2.1","dstuser":"Ann","win":{"eventdata":{"user":"CORP\\\\ann"}}}`},
-		testAlert{age: day, agent: 1, data: `{"srcip":"192.0.2.2","dstuser":"-"}`},
+		testAlert{age: day, agent: 1, data: `{"srcip":"192.0.2.2","dstuser":"-","dstip":"[2001:0DB8::1]:22","system_name":"fw.example"}`},
 		testAlert{age: day, agent: 2, data: `{"srcip":"192.0.2.3","dstuser":"ann"}`},
 	)
 	n.compress(daysAgo(1))
@@ -156,7 +156,10 @@ func TestValues_CommonQuestionsReadNoAlerts(t *testing.T) {
 	check.Must(t, os.WriteFile(n.path(daysAgo(1))+".gz", packed, 0o600))
 
 	reader := user(t, withoutAgent2)
-	for text, want := range map[string]int{"user:ann": 1, "not user:*": 1, "srcip:192.0.2.0/24": 2, "rule.groups:ssh*": 2, "not mitre:T1110": 2} {
+	for text, want := range map[string]int{
+		"user:ann": 1, "not user:*": 1, "srcip:192.0.2.0/24": 2, "rule.groups:ssh*": 2, "not mitre:T1110": 2,
+		"ip:192.0.2.1": 1, "ip:2001:db8::1": 1, "ip:192.0.2.3": 0, "host:fw": 1, "host:web-001": 2, "host:web-002": 0,
+	} {
 		if r := w.ask(reader, Query{Text: text, Since: "48h", Count: true}); r.Counts.Total() != want || !r.Complete() {
 			t.Errorf("%s counts %d with the gaps %v, want %d", text, r.Counts.Total(), r.Gaps, want)
 		}
