@@ -43,9 +43,11 @@ func TestPage_TimelineKeepsLaterStepsApart(t *testing.T) {
 	at := time.Now().Truncate(15 * time.Minute).Add(-10 * time.Minute)
 	c := apitest.Start(t, apitest.Options{Alone: true, FewRules: true, Prepare: func(n *apitest.Node) {
 		withAgents(1)(n)
-		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), breakInWithSequel(at))
+		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), breakInWithSequel(at)+botAndLogin(at))
+		n.Write(alertindex.Dir{Archives: true}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), botAndLogin(at)+download(at))
 	}})
 	admin := visit(t, c.Master(), apitest.Admin, apitest.AdminPassword)
+	t.Run("entities", func(t *testing.T) { testEntityTimelines(t, admin) })
 	text := admin.get(admin.get("/page/alerts?view=list&query=intruder").link("Login")).text()
 	rest := strings.ReplaceAll(text, "5 Low", ":")
 	for _, step := range []string{

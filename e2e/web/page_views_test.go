@@ -59,6 +59,7 @@ func TestPage_Views(t *testing.T) {
 		expectView(t, admin.get(alert.link("Silence this")), 200, "Failed sign-in as root")
 	})
 	t.Run("permissions", func(t *testing.T) { testPermissions(t, s, admin) })
+	t.Run("entities", func(t *testing.T) { testEntities(t, s, admin) })
 	t.Run("actions", func(t *testing.T) { testActions(t, s, admin) })
 	t.Run("node is away", func(t *testing.T) {
 		link := admin.get("/page/alerts?view=list").link("Failed sign-in as root")

@@ -15,8 +15,8 @@ import (
 // agentPage is the data of agent.html.
 type agentPage struct {
 	agentItem
-	Alerts *alertList
-	Done   string // the action that redirected here: "restarted", "moved" or "added"
+	Summary *agentSummary // nil in a live update
+	Done    string        // the action that redirected here: "restarted", "moved" or "added"
 
 	CanRestart bool
 	MoveTo     []string // the groups that the user may move the agent to
@@ -60,10 +60,13 @@ func (h *Handler) agent(r *request) (content, error) {
 		return content{}, err
 	}
 	p := &agentPage{agentItem: a, Done: r.URL.Query().Get("done")}
-	if p.Alerts, err = h.briefAlerts(r, url.Values{"agent": {p.ID}}); err != nil {
+	if r.isUpdate() {
+		return content{template: "agent", title: p.Name, data: p}, nil
+	}
+	if p.Summary, err = h.summarise(r, a); err != nil {
 		return content{}, err
 	}
-	if !p.IsManager() && !r.isUpdate() {
+	if !p.IsManager() {
 		p.CanRestart = p.Status == "active" && p.allows(r.who.Permissions, "agent:restart")
 		p.MoveTo = h.targetGroups(r, p.agentItem)
 		p.AddTo = slices.DeleteFunc(slices.Clone(p.MoveTo), func(group string) bool { return slices.Contains(p.Groups, group) })

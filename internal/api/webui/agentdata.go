@@ -17,6 +17,7 @@ import (
 // Tabs returns the views of an agent. current is the last part of a view's path.
 func (a agentItem) Tabs(current string) (tabs []tab) {
 	tabs = append(tabs, tab{link{"Summary", a.Path()}, current == ""})
+	tabs = append(tabs, tab{link{"Timeline", a.entity().path}, current == "timeline"})
 	for _, name := range a.reports {
 		tabs = append(tabs, tab{link{capitalise(name), a.Path() + "/" + name}, name == current})
 	}

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"testudo/internal/analysis/alerts/alertquery"
 )
 
 // reportKind is a list that an agent has sent.
@@ -30,9 +32,7 @@ var reports = map[string]*reportKind{
 	"policies": {policies, "policy", "policies", "/sca/ID", "name", "sorted by name. Open one to see its failed checks and their remedies", []column{
 		{"Policy", "", "name", asText}, {"Failed", "n", "fail", asText}, {"Passed", "n", "pass", asText},
 		{"Not applicable", "n", "invalid", asText}, {"Score in %", "n", "score", asText}, {"Checked", "n", "end_scan", asTime},
-	}, func(a agentItem, d dataItem) string {
-		return a.Path() + "/policies/" + url.PathEscape(d.Text("policy_id"))
-	}},
+	}, agentItem.PolicyPath},
 	"files": {integrity, "watched file", "watched files", "/syscheck/ID", "-date,mtime", "the latest changes first. Open one to see its alerts", []column{
 		{"File or registry entry", "", "file", asEntry}, {"Last reported", "n", "date", asTime}, {"Modified", "n", "mtime", asTime},
 		{"Size", "n", "size", asSize(1)}, {"Owner", "", "uname", asText}, {"SHA-256", "raw", "sha256", asText},
@@ -41,9 +41,14 @@ var reports = map[string]*reportKind{
 	}},
 }
 
+// PolicyPath returns the URL of the agent's checks of a policy.
+func (a agentItem) PolicyPath(policy dataItem) string {
+	return a.Path() + "/policies/" + url.PathEscape(policy.Text("policy_id"))
+}
+
 func asPeer(d dataItem, field string) cell {
 	if port := d.Text("remote.port"); port != "" && port != "0" {
-		return cell{Text: d.Text(field) + " port " + port}
+		return cell{Text: d.Text(field) + " port " + port, Path: valuePath(alertquery.IP, d.Text(field))}
 	}
 	return cell{}
 }

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/advice"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/installation/agent"
 	"testudo/internal/platform/distinct"
 )
 
@@ -24,13 +25,14 @@ type alertPage struct {
 	Related []*timeline // nil in a live update, unless that continues a search
 
 	// IsUpdate marks a live update, which leaves out the alert. The fields below are then empty.
-	IsUpdate    bool
-	Rule        *ruleSource // also nil if the rule is gone or the user may not read it
-	Explanation *explanation
-	Advice      event.Advice
-	AdviceNote  string       // why the advice is left out
-	Thread      *groupThread // nil for an archived event
-	Silence     string       // the URL of "Silence this"; empty if it isn't offered
+	IsUpdate     bool
+	Rule         *ruleSource // also nil if the rule is gone or the user may not read it
+	Explanation  *explanation
+	Advice       event.Advice
+	AdviceNote   string       // why the advice is left out
+	Thread       *groupThread // nil for an archived event
+	Silence      string       // the URL of "Silence this"; empty if it isn't offered
+	Block, Trust string       // likewise
 
 	values map[string][]string // values of all fields, by path
 }
@@ -61,6 +63,7 @@ func (h *Handler) alert(r *request) (content, error) {
 			page.Silence = prefix + "silence/" + alertPlace(&a.Row)
 		}
 	}
+	page.offerResponses(r)
 	return content{template: "alert", title: alertTitle(&a.Row), data: page}, nil
 }
 
@@ -171,16 +174,28 @@ func (p *alertPage) Country() *link {
 	return &link{cmp.Or(name, code), p.List.Filter.With("query", alertquery.Term("country", code))}
 }
 
-// AgentPath returns the URL of the alert's agent or device. A removed agent has no view, so its
-// URL leads to its alerts.
-func (p *alertPage) AgentPath() string {
-	if device := p.values[alertquery.AgentDevice]; len(device) > 0 {
-		return sourcesPath(device[0])
+// Address returns the alert's source address in its usual spelling, or "".
+func (p *alertPage) Address() string { return sourceOfAlert(p.values) }
+
+// Accounts returns the names of the alert's accounts.
+func (p *alertPage) Accounts() []string { return accountNames(p.values) }
+
+// offerResponses links to the forms that block and trust the alert's source address.
+func (p *alertPage) offerResponses(r *request) {
+	ip := p.Address()
+	if ip == "" {
+		return
 	}
-	if p.Alert.IsRemoved {
-		return p.List.Filter.With("query", alertquery.Term(alertquery.AgentName, p.Alert.AgentName))
+	a := &p.Alert.Row
+	back := alertsPath + "/" + alertPlace(a)
+	p.Trust = r.trustPath(ip, back)
+	if !r.mayBlockAddresses() {
+		return
 	}
-	return agentPath(p.Alert.Agent)
+	p.Block = blockFormPath(ip, alertTitle(a), back)
+	if a.Agent != agent.Manager && !a.IsRemoved {
+		p.Block += "&agent=" + a.Agent.String()
+	}
 }
 
 // Techniques returns the alert's MITRE ATT&CK techniques, each with the URL of its alerts.

@@ -136,13 +136,24 @@ func agentCondition(a *alertsearch.Row) string {
 }
 
 // choice returns text as a link that narrows the view to a condition, followed by a link that
-// excludes it. subject names the value in the links' labels.
-func (f *alertFilter) choice(text, subject, condition string) template.HTML {
+// excludes it. subject names the value in the links' labels. If the value has a view at path, text
+// leads there, and the narrowing link becomes a symbol.
+func (f *alertFilter) choice(text, subject, condition, path string) template.HTML {
 	escape := template.HTMLEscapeString
+	symbol := func(class, to, label string) string {
+		return `<a class="` + class + `" href="` + escape(to) + `" title="` + escape(label) + `" aria-label="` + escape(label) + `"></a>`
+	}
 	html := escape(text)
+	if path != "" {
+		html = `<a href="` + escape(path) + `">` + html + `</a>`
+	}
 	if only, without := f.narrowed(f.View, condition), f.narrowed(f.View, negate(condition)); only != "" && without != "" {
-		html = `<span class="choice"><a href="` + escape(only) + `" title="Only ` + escape(subject) + `">` + html + `</a>` +
-			`<a class="without" href="` + escape(without) + `" title="Without ` + escape(subject) + `" aria-label="Without ` + escape(subject) + `"></a></span>`
+		if path != "" {
+			html += symbol("only", only, "Only "+subject)
+		} else {
+			html = `<a href="` + escape(only) + `" title="Only ` + escape(subject) + `">` + html + `</a>`
+		}
+		html = `<span class="choice">` + html + symbol("without", without, "Without "+subject) + `</span>`
 	}
 	return template.HTML(html) //nolint:gosec // every text is escaped above
 }
@@ -150,14 +161,14 @@ func (f *alertFilter) choice(text, subject, condition string) template.HTML {
 // RuleChoice returns the choice of an alert's rule.
 func (f *alertFilter) RuleChoice(a *alertsearch.Row) template.HTML {
 	if a.Rule == 0 {
-		return f.choice("None", "events that matched no rule", ruleCondition(0))
+		return f.choice("None", "events that matched no rule", ruleCondition(0), "")
 	}
-	return f.choice(strconv.Itoa(a.Rule), "rule "+strconv.Itoa(a.Rule), ruleCondition(a.Rule))
+	return f.choice(strconv.Itoa(a.Rule), "rule "+strconv.Itoa(a.Rule), ruleCondition(a.Rule), "")
 }
 
 // AgentChoice returns the choice of an alert's agent.
 func (f *alertFilter) AgentChoice(a *alertsearch.Row) template.HTML {
-	return f.choice(agentName(a), "agent "+agentName(a), agentCondition(a))
+	return f.choice(agentName(a), "agent "+agentName(a), agentCondition(a), hostPathOf(a))
 }
 
 // FieldChoice returns the choice of a field's value, or only the value if it can't be searched for.
@@ -169,7 +180,7 @@ func (f *alertFilter) FieldChoice(field, value string) template.HTML {
 	if strings.TrimSpace(value) == "" {
 		text = strconv.Quote(value)
 	}
-	return f.choice(text, "this "+field, alertquery.Term(field, value))
+	return f.choice(text, "this "+field, alertquery.Term(field, value), valuePath(field, value))
 }
 
 // token matches the parts of a query between the spaces outside quotes, with a "not" before them.

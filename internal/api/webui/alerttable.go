@@ -76,11 +76,11 @@ func (l *alertList) TableRows() template.HTML {
 			fmt.Fprintf(&out, ` <span class="phone">%s</span>`, escape(agentName(a)))
 		}
 		if !l.Brief {
-			fmt.Fprintf(&out, ` <span class="raw muted">%s</span>`, escape(a.Hint))
+			fmt.Fprintf(&out, ` <span class="raw muted">%s</span>`, linkedHint(a.Hint))
 		}
 		out.WriteString("</td>")
 		if l.ShowAgent {
-			fmt.Fprintf(&out, `<td class="wide">%s</td>`, choice(a.Agent.String(), a.AgentName, func() template.HTML { return l.Filter.AgentChoice(a) }))
+			fmt.Fprintf(&out, `<td class="wide">%s</td>`, choice(hostPathOf(a), a.AgentName, func() template.HTML { return l.Filter.AgentChoice(a) }))
 		}
 		if l.ShowRuleAndGroups {
 			fmt.Fprintf(&out, `<td class="wide n">%s</td>`+"\n"+`<td class="wide groups">`, choice("rule", strconv.Itoa(a.Rule), func() template.HTML { return l.Filter.RuleChoice(a) }))

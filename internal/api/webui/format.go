@@ -36,6 +36,10 @@ var templateFunctions = template.FuncMap{
 	"blockPath":   blockPath,
 	"helpPath":    helpPath,
 
+	"valuePath":  valuePath,
+	"hostPathOf": hostPathOf,
+	"linkedHint": linkedHint,
+
 	"editorPath":    editorPath,
 	"sentence":      sentence,
 	"splitCommands": splitCommands,

@@ -36,6 +36,7 @@ func (h *Handler) views() []view {
 		{pattern: "POST /page/agents/{id}/move", section: "Agents", serve: h.moveAgent},
 		{pattern: "POST /page/agents/{id}/join", section: "Agents", serve: h.joinGroup},
 		{pattern: "GET /page/agents/add", section: "Agents", serve: h.addAgent},
+		{pattern: "GET /page/agents/{id}/timeline", section: "Agents", isCostly: true, serve: h.agentTimeline},
 		{pattern: "GET /page/agents/{id}/system", section: "Agents", serve: h.agentSystem},
 		{pattern: "GET /page/agents/{id}/{report}", section: "Agents", serve: h.agentReport},
 		{pattern: "GET /page/agents/{id}/policies/{policy}", section: "Agents", serve: h.agentChecks},
@@ -52,6 +53,11 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/fleet", section: "Fleet", isCostly: true, serve: h.fleet},
 		{pattern: "GET /page/fleet/{topic}", section: "Fleet", isCostly: true, serve: h.fleet},
 		{pattern: "GET /page/fleet/{topic}/agents", section: "Fleet", isCostly: true, serve: h.fleet},
+
+		{pattern: "GET /page/address", section: "Alerts", isCostly: true, serve: h.addressView},
+		{pattern: "GET /page/account", section: "Alerts", isCostly: true, serve: h.accountView},
+		{pattern: "GET /page/host", section: "Agents", isCostly: true, serve: h.hostView},
+		{pattern: "GET /page/find", isCostly: true, serve: h.find},
 
 		{pattern: "GET /page/report", section: "Report", isCostly: true, serve: h.periodReport},
 

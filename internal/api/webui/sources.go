@@ -31,6 +31,17 @@ var sourceStates = map[source.State]state{
 // StateOf returns the label of a source's state.
 func (*sourcesPage) StateOf(item source.Item) state { return sourceStates[item.State] }
 
+// HostPath returns the URL of the view of a source's agent or device, or "".
+func (*sourcesPage) HostPath(item source.Item) string {
+	switch {
+	case item.HasAgent():
+		return agentPath(item.Agent())
+	case item.Kind == source.Device:
+		return namesakesPath(item.Name)
+	}
+	return ""
+}
+
 // SharedLog returns the path under which other hosts may have the same unknown lines, or "".
 func (*sourcesPage) SharedLog(item source.Item) string {
 	fold, _ := item.Fold()

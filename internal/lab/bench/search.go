@@ -96,9 +96,10 @@ func countOf(query string) alertsearch.Query { return alertsearch.Query{Text: qu
 
 // searchBench is the state of one call of Search.
 type searchBench struct {
-	node    *localcluster.Node
-	history searchHistory
-	reports int // the number of calls of report
+	node     *localcluster.Node
+	password string // of the web UI
+	history  searchHistory
+	reports  int // the number of calls of report
 }
 
 // Search measures searches on one node. The node analyses some events, and varied copies of
@@ -107,12 +108,12 @@ type searchBench struct {
 func Search(ctx context.Context, o SearchOptions) (r *SearchReport, err error) {
 	o.Progress = orDiscard(o.Progress)
 	o.Progress("starting a node")
-	f, err := startEventNodeWith(ctx, localcluster.Options{Dir: o.Dir, Keep: o.Keep})
+	f, err := startEventNodeWith(ctx, localcluster.Options{Dir: o.Dir, Keep: o.Keep, API: true})
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	b, r := &searchBench{node: f.Master()}, &SearchReport{Machine: thisMachine()}
+	b, r := &searchBench{node: f.Master(), password: f.APIPassword()}, &SearchReport{Machine: thisMachine()}
 	b.history.addresses = o.Addresses
 	if o.Keep {
 		r.Home = b.node.Home
@@ -176,8 +177,11 @@ func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
 		return err
 	}
 	usage, err := b.node.Usage()
-	run.PeakRSS = usage.PeakRSS
-	return err
+	if err != nil {
+		return err
+	}
+	run.PeakRSS = usage.PeakRSS // before the login, whose check of the password takes much memory
+	return b.measureAddressView(ctx, run)
 }
 
 // measure adds the times of a search to run.
@@ -306,6 +310,7 @@ func (r *SearchReport) Table(width int) string {
 		addTimes(s.name)
 	}
 	addTimes(reportRow)
+	addTimes(addressRow)
 	add("peak memory", func(run *SearchRun) string { return terminal.Size(run.PeakRSS) })
 	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })
 	add("index, bytes an alert", func(run *SearchRun) string { return fmt.Sprintf("%.0f", run.IndexBytes) })
