@@ -3,6 +3,8 @@
 package web
 
 import (
+	"strconv"
+
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 
@@ -13,6 +15,7 @@ func lookAtFleet(b *tab) {
 	b.open(updatesView)
 	b.sees("#summary", "5 updates")
 	b.illustrate("vulnerabilities")
+	listsStartWithRows(b)
 	checkBothLayouts(b, "vulnerabilities")
 	for _, v := range long.Sample([]struct{ name, path, text string }{
 		{"cve", updatesView + "/cves?cve=CVE-2020-90003&system=Debian+12", hostile},
@@ -25,6 +28,21 @@ func lookAtFleet(b *tab) {
 		b.open(v.path)
 		b.sees("main", v.text)
 		checkBothLayouts(b, v.name)
+	}
+}
+
+// listsStartWithRows checks that headings, filters and warnings leave a list's first row near the top.
+// It ends on the list of updates.
+func listsStartWithRows(b *tab) {
+	const limit = 250
+	b.resize(1280)
+	for _, path := range []string{"/page/agents", "/page/coverage", "/page/nodes", "/page/fleet", updatesView} {
+		b.open(path)
+		b.until("document.querySelector('main tbody tr')")
+		top, err := strconv.Atoi(b.evaluate("Math.round(document.querySelector('main tbody tr').getBoundingClientRect().top)"))
+		if err != nil || top > limit {
+			b.t.Errorf("the first row of %s starts at %d px, and may start at %d: %v", path, top, limit, err)
+		}
 	}
 }
 
