@@ -8511,7 +8511,7 @@ paths:
       summary: Group alerts by rule and agent
       description: >-
         Summarises the matching alerts of each rule on each agent. The groups that most deserve a
-        look come first. With `state=open` this is the inbox: each group then has the member `inbox`,
+        look come first. With `state=open` each group has the member `inbox`,
         whose `ticket` is for `POST /alerts/inbox/actions`.
       parameters:
         - $ref: "#/components/parameters/pretty"
@@ -8535,14 +8535,46 @@ paths:
       x-actions: ["agent:read"]
       x-errors: [3021, 4000]
 
+  /alerts/inbox:
+    get:
+      operationId: listInbox
+      tags: [Alerts]
+      summary: List the rows of the inbox
+      description: >-
+        Folds the matching alerts into incidents, and rules with all their hosts. Incidents come
+        first. Without `query` the rows have the alerts of level 7 and up, and without `state` the
+        open ones. Open and taken alerts are listed at any age unless `since` is given, and others
+        for 30 days. A row's `tickets` are for `POST /alerts/inbox/actions`.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/alerts_query"
+        - $ref: "#/components/parameters/alerts_since"
+        - $ref: "#/components/parameters/alerts_until"
+        - $ref: "#/components/parameters/alerts_state"
+        - $ref: "#/components/parameters/alerts_rows_limit"
+        - $ref: "#/components/parameters/alerts_progress"
+        - $ref: "#/components/parameters/alerts_now"
+      responses:
+        "200": {$ref: "#/components/responses/InboxRowsAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [3021, 4000]
+
   /alerts/inbox/actions:
     post:
       operationId: triageAlerts
       tags: [Alerts]
       summary: Take, close or comment on groups of alerts
       description: >-
-        Applies one action to the groups that `GET /alerts/groups?state=open` has listed. Closing
-        covers only the alerts that this list has counted. `alert:triage` follows
+        Applies one action to the groups that `GET /alerts/inbox` or
+        `GET /alerts/groups?state=open` has listed. Closing covers
+        only the alerts that this list has counted. `alert:triage` follows
         `agent:modify_group` unless a policy names it.
       parameters:
         - $ref: "#/components/parameters/pretty"
@@ -8855,6 +8887,12 @@ components:
         The `reference` of a listed alert, or the alert's own `id`, such as `1797629512.123`.
       required: true
       schema: {type: string, maxLength: 4096}
+    alerts_rows_limit:
+      name: limit
+      in: query
+      description: >-
+        The maximum number of rows. Rows with a high alert are listed even beyond it.
+      schema: {type: integer, minimum: 1, maximum: 1000, default: 50}
     alerts_since:
       name: since
       in: query
@@ -10678,6 +10716,17 @@ components:
                 properties:
                   data: {$ref: "#/components/schemas/AlertTop"}
 
+    InboxRowsAnswer:
+      description: The rows. `error` is 2 unless `data.complete` is true.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/InboxRows"}
+
     AlertGroupsAnswer:
       description: The groups. `error` is 2 unless `data.complete` is true.
       content:
@@ -11599,6 +11648,73 @@ components:
             more:
               description: There are further groups.
               type: boolean
+
+    InboxRows:
+      description: The rows of the inbox.
+      allOf:
+        - $ref: "#/components/schemas/AlertSearch"
+        - properties:
+            totals: {$ref: "#/components/schemas/AlertTotals"}
+            rows: {type: array, items: {$ref: "#/components/schemas/InboxRow"}}
+            settled: {$ref: "#/components/schemas/InboxSettled"}
+            more:
+              description: There are further rows. None of them has a high alert.
+              type: boolean
+
+    InboxSettled:
+      description: The open alerts that need no action. They count in `totals`, but are in no row.
+      type: object
+      required: [first_scans, ended]
+      properties:
+        first_scans: {description: "Scores of policies, and checks that fail without having passed before.", type: integer}
+        ended: {description: Beginnings and ends of the cluster's problems that are over., type: integer}
+
+    InboxRow:
+      description: An incident, or a rule or a family of rules on all their hosts.
+      type: object
+      required: [key, digest, kind, title, level, count, first, last, lead, whole_group, hosts, addresses, accounts, outliers, uncompared, steps, tickets]
+      properties:
+        key: {description: "Names the row within its list, such as `rule-550`.", type: string}
+        digest: {description: Changes when the row gets or loses an alert., type: string}
+        kind: {description: "`incident`, `rule`, or `topic` for a family of rules.", type: string}
+        title: {type: string}
+        level: {description: The highest level., type: integer}
+        count: {type: integer}
+        first: {type: string, format: date-time}
+        last: {type: string, format: date-time}
+        lead: {description: "The `reference` of its newest alert, or of the one after which an incident is named.", type: string}
+        whole_group: {description: The row holds exactly one whole group., type: boolean}
+        hosts: {type: array, items: {type: string}}
+        addresses: {description: The source addresses of its high alerts., type: array, items: {type: string}}
+        accounts: {description: "The accounts of an incident or of high alerts, without built-in ones such as `root`.", type: array, items: {type: string}}
+        outliers: {description: Up to 200 values that only one of its hosts has., type: array, items: {$ref: "#/components/schemas/InboxOutlier"}}
+        uncompared: {description: The number of alerts whose values `outliers` may lack., type: integer}
+        steps: {description: An incident's are in the order of time., type: array, items: {$ref: "#/components/schemas/InboxStep"}}
+        inbox: {$ref: "#/components/schemas/InboxStanding"}
+        tickets: {description: Together they stand for exactly the alerts that the row has counted., type: array, items: {type: string}}
+
+    InboxOutlier:
+      description: A value that only one host of a row has, such as a changed file.
+      type: object
+      required: [value, host]
+      properties:
+        value: {type: string}
+        host: {type: string}
+
+    InboxStep:
+      description: The alerts of one rule on one host within a row.
+      type: object
+      required: [rule_id, title, agent_id, agent_name, level, count, first, last, latest]
+      properties:
+        rule_id: {type: integer}
+        title: {type: string}
+        agent_id: {type: string}
+        agent_name: {type: string}
+        level: {description: The highest level., type: integer}
+        count: {type: integer}
+        first: {type: string, format: date-time}
+        last: {type: string, format: date-time}
+        latest: {description: The `reference` of its newest alert., type: string}
 
     InboxStanding:
       description: How far a group has been dealt with. It is absent if the inbox is unavailable, and a note then says why.

@@ -1223,6 +1223,12 @@ type InboxOutcome struct {
 	Skipped []string `json:"skipped"`
 }
 
+// InboxOutlier A value that only one host of a row has, such as a changed file.
+type InboxOutlier struct {
+	Host  string `json:"host"`
+	Value string `json:"value"`
+}
+
 // InboxRequest An action on groups of alerts.
 type InboxRequest struct {
 	// Action `release` gives a taken group back.
@@ -1236,6 +1242,100 @@ type InboxRequest struct {
 
 	// Tickets The `ticket` of each group; at most 1,000.
 	Tickets []string `json:"tickets"`
+}
+
+// InboxRow An incident, or a rule or a family of rules on all their hosts.
+type InboxRow struct {
+	// Accounts The accounts of an incident or of high alerts, without built-in ones such as `root`.
+	Accounts []string `json:"accounts"`
+
+	// Addresses The source addresses of its high alerts.
+	Addresses []string `json:"addresses"`
+	Count     int      `json:"count"`
+
+	// Digest Changes when the row gets or loses an alert.
+	Digest string    `json:"digest"`
+	First  time.Time `json:"first"`
+	Hosts  []string  `json:"hosts"`
+
+	// Inbox How far a group has been dealt with. It is absent if the inbox is unavailable, and a note then says why.
+	Inbox InboxStanding `json:"inbox,omitempty,omitzero"`
+
+	// Key Names the row within its list, such as `rule-550`.
+	Key string `json:"key"`
+
+	// Kind `incident`, `rule`, or `topic` for a family of rules.
+	Kind string    `json:"kind"`
+	Last time.Time `json:"last"`
+
+	// Lead The `reference` of its newest alert, or of the one after which an incident is named.
+	Lead string `json:"lead"`
+
+	// Level The highest level.
+	Level int `json:"level"`
+
+	// Outliers Up to 200 values that only one of its hosts has.
+	Outliers []InboxOutlier `json:"outliers"`
+
+	// Steps An incident's are in the order of time.
+	Steps []InboxStep `json:"steps"`
+
+	// Tickets Together they stand for exactly the alerts that the row has counted.
+	Tickets []string `json:"tickets"`
+	Title   string   `json:"title"`
+
+	// Uncompared The number of alerts whose values `outliers` may lack.
+	Uncompared int `json:"uncompared"`
+
+	// WholeGroup The row holds exactly one whole group.
+	WholeGroup bool `json:"whole_group"`
+}
+
+// InboxRows The rows of the inbox.
+type InboxRows struct {
+	// Complete The search is done, and has no gaps.
+	Complete bool `json:"complete"`
+
+	// Done False only with the parameter `progress`. The results are absent until it is true.
+	Done bool       `json:"done"`
+	Gaps []AlertGap `json:"gaps"`
+
+	// More There are further rows. None of them has a high alert.
+	More bool `json:"more,omitempty,omitzero"`
+
+	// Notes Sentences to show with the answer.
+	Notes []string `json:"notes"`
+
+	// Now The value for the parameter `now`.
+	Now string `json:"now"`
+
+	// Oldest The day from which the nodes have files; absent if they have none.
+	Oldest time.Time `json:"oldest,omitempty,omitzero"`
+
+	// Progress How far the slowest node is, from 0 to 1.
+	Progress float64    `json:"progress"`
+	Rows     []InboxRow `json:"rows,omitempty,omitzero"`
+
+	// Settled The open alerts that need no action. They count in `totals`, but are in no row.
+	Settled InboxSettled `json:"settled,omitempty,omitzero"`
+
+	// Since The start of the period; absent if it has none.
+	Since time.Time `json:"since,omitempty,omitzero"`
+
+	// Totals The numbers of matching alerts.
+	Totals AlertTotals `json:"totals,omitempty,omitzero"`
+
+	// Until The first time after the period; absent if it has no end.
+	Until time.Time `json:"until,omitempty,omitzero"`
+}
+
+// InboxSettled The open alerts that need no action. They count in `totals`, but are in no row.
+type InboxSettled struct {
+	// Ended Beginnings and ends of the cluster's problems that are over.
+	Ended int `json:"ended"`
+
+	// FirstScans Scores of policies, and checks that fail without having passed before.
+	FirstScans int `json:"first_scans"`
 }
 
 // InboxStanding How far a group has been dealt with. It is absent if the inbox is unavailable, and a note then says why.
@@ -1261,6 +1361,23 @@ type InboxStanding struct {
 
 	// Ticket Stands for exactly the alerts that this answer has counted.
 	Ticket string `json:"ticket,omitempty,omitzero"`
+}
+
+// InboxStep The alerts of one rule on one host within a row.
+type InboxStep struct {
+	AgentID   string    `json:"agent_id"`
+	AgentName string    `json:"agent_name"`
+	Count     int       `json:"count"`
+	First     time.Time `json:"first"`
+	Last      time.Time `json:"last"`
+
+	// Latest The `reference` of its newest alert.
+	Latest string `json:"latest"`
+
+	// Level The highest level.
+	Level  int    `json:"level"`
+	RuleID int    `json:"rule_id"`
+	Title  string `json:"title"`
 }
 
 // Info The API and the node that answers.
@@ -3573,6 +3690,18 @@ type InboxOutcomeAnswer struct {
 	Message string `json:"message,omitempty,omitzero"`
 }
 
+// InboxRowsAnswer defines model for InboxRowsAnswer.
+type InboxRowsAnswer struct {
+	// Data The rows of the inbox.
+	Data InboxRows `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
 // InfoAnswer defines model for InfoAnswer.
 type InfoAnswer struct {
 	// Data The API and the node that answers.
@@ -4802,6 +4931,26 @@ type GroupAlertsParams struct {
 	// Only the alerts in this state of the inbox. `open` includes `taken`. Unlike no value, `all` gives each group its member `inbox`.
 	State string `query:"state"`
 	// The maximum number of groups, or of values of each field.
+	Limit int `query:"limit"`
+	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
+	Progress bool `query:"progress"`
+	// The `now` of an earlier answer. It continues that search, and is the time from which `24h` counts back.
+	Now string `query:"now"`
+}
+
+// ListInboxParams holds the query of [Client.ListInbox].
+type ListInboxParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Only alerts that match, such as `srcip:203.0.113.0/24 level:>=7 not user:backup`. All words and `"quoted phrases"` must occur, as whole words; `*` stands for any text. `field:value` takes any field, and networks and ranges such as `7..11`. Combine conditions with `or`, `not` and brackets. For a mistake the status is 400, and `mistake` has its place.
+	Query string `query:"query"`
+	// The start of the period: a time before now such as `90m` or `7d`, a date, a time such as `2026-05-14T09:30Z`, or `all`. Without an offset it is in UTC. The default is 24 hours before the end.
+	Since string `query:"since"`
+	// The end of the period, in the forms of `since`. A date includes that day.
+	Until string `query:"until"`
+	// Only the alerts in this state of the inbox. `open` includes `taken`. Unlike no value, `all` gives each group its member `inbox`.
+	State string `query:"state"`
+	// The maximum number of rows. Rows with a high alert are listed even beyond it.
 	Limit int `query:"limit"`
 	// Answer after about a second, even if the search isn't done. The answer then has no results, and `done` is false. Repeat the request at once with its `now`; a search stops when nobody repeats it.
 	Progress bool `query:"progress"`
@@ -7844,14 +7993,21 @@ func (c *Client) FollowAlerts(ctx context.Context, params *FollowAlertsParams) (
 
 // GroupAlerts calls GET /alerts/groups: group alerts by rule and agent.
 //
-// Summarises the matching alerts of each rule on each agent. The groups that most deserve a look come first. With `state=open` this is the inbox: each group then has the member `inbox`, whose `ticket` is for `POST /alerts/inbox/actions`.
+// Summarises the matching alerts of each rule on each agent. The groups that most deserve a look come first. With `state=open` each group has the member `inbox`, whose `ticket` is for `POST /alerts/inbox/actions`.
 func (c *Client) GroupAlerts(ctx context.Context, params *GroupAlertsParams) (*AlertGroupsAnswer, error) {
 	return call[AlertGroupsAnswer](ctx, c, request{method: "GET", path: "/alerts/groups", params: params})
 }
 
+// ListInbox calls GET /alerts/inbox: list the rows of the inbox.
+//
+// Folds the matching alerts into incidents, and rules with all their hosts. Incidents come first. Without `query` the rows have the alerts of level 7 and up, and without `state` the open ones. Open and taken alerts are listed at any age unless `since` is given, and others for 30 days. A row's `tickets` are for `POST /alerts/inbox/actions`.
+func (c *Client) ListInbox(ctx context.Context, params *ListInboxParams) (*InboxRowsAnswer, error) {
+	return call[InboxRowsAnswer](ctx, c, request{method: "GET", path: "/alerts/inbox", params: params})
+}
+
 // TriageAlerts calls POST /alerts/inbox/actions: take, close or comment on groups of alerts.
 //
-// Applies one action to the groups that `GET /alerts/groups?state=open` has listed. Closing covers only the alerts that this list has counted. `alert:triage` follows `agent:modify_group` unless a policy names it.
+// Applies one action to the groups that `GET /alerts/inbox` or `GET /alerts/groups?state=open` has listed. Closing covers only the alerts that this list has counted. `alert:triage` follows `agent:modify_group` unless a policy names it.
 func (c *Client) TriageAlerts(ctx context.Context, params *TriageAlertsParams, body InboxRequest) (*InboxOutcomeAnswer, error) {
 	return call[InboxOutcomeAnswer](ctx, c, request{method: "POST", path: "/alerts/inbox/actions", params: params, contentType: "application/json", body: body})
 }

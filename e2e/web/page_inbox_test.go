@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/api/contract"
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/node/failover"
@@ -69,8 +70,8 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	s.waitForAlerts(s.Nodes[1], 1)
 	s.waitForAlerts(s.Master(), 1)
 
-	wantIn(t, analyst.get("/page/alerts").text(), "Break-in", "Older alerts may still be open")
-	wantIn(t, analyst.load("/page/alerts", asUpdate()).text(), "Older alerts")
+	wantIn(t, analyst.get("/page/alerts").text(), "Incident", "Probe", "Rule 77")
+	wantIn(t, limited.get("/page/alerts").text(), "Probe", "!Incident", "!db-01", "!Rule 77")
 	list := analyst.get(shopInbox)
 	both := ticketsIn(list)
 	form := func(text string, tickets ...string) url.Values {
@@ -102,6 +103,17 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	wantIn(t, string(api.Get("/agents/001/key").Body), "Permission denied")
 	admin.Must(http.MethodGet, "/agents/001/key", "")
 	checkChangesOnlyTheInbox(t, api)
+
+	var open struct{ Data searchapi.Answer }
+	api.Get("/alerts/inbox").Decode(&open)
+	incident := open.Data.Rows[0]
+	if incident.Kind != alertsearch.IncidentRow || len(incident.Steps) != 2 || len(incident.Tickets) != 1 {
+		t.Fatalf("the first row is %+v", incident)
+	}
+	rows := analyst.get("/page/alerts")
+	closed := analyst.post(rows, "/page/inbox/close", url.Values{"only": incident.Tickets, "rows": {"1"}, "reason": {"Expected"}})
+	wantIn(t, closed.text(), "You closed 2 alerts.", "!Break-in", "!Unseen", "Rule 77")
+	wantIn(t, analyst.get("/page/alerts?state=closed").text(), "Incident Closed")
 }
 
 // checkChangesOnlyTheInbox checks that a user lacks an action of every other operation that writes.

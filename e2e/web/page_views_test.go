@@ -85,14 +85,16 @@ func testLists(t *testing.T, admin *siteUser) {
 		texts  []string
 	}{
 		{"/", 200, []string{"1 high alert in the last 24 hours", "Successful sign-in", "63 medium"}},
-		{"/page/alerts", 200, []string{"64 alerts of level 7 and up in the last 24 hours", "!missing", "!Customer"}},
+		{"/page/alerts", 200, []string{"64 alerts of level 7 and up, of any age", "!missing", "!Customer"}},
 		{"/page/alerts?level=12&time=7d", 200, []string{"1 alert of level 12 and up in the last 7 days"}},
 		{"/page/alerts?group=database", 200, []string{"2 alerts", "!blocked"}},
 		{"/page/alerts?agent=WEB-01&level=0&rule=100100", 200, []string{"1 alert in", "Customer"}},
 		{"/page/alerts?without=data.srcip%3D203.0.113.77", 200, []string{"60 alerts", "!Failed sign-in"}},
 		{"/page/alerts?q=custom", 200, []string{"1 alert in", "Customer"}},
 		{"/page/alerts?query=customer&level=7", 200, []string{"No alert matches", "hides 1 of the matches"}},
-		{"/page/alerts?limit=2", 200, []string{"Successful sign-in", "Show more groups", "of lower levels"}},
+		{"/page/alerts?view=groups", 200, []string{"64 alerts of level 7 and up in the last 24 hours"}},
+		{"/page/alerts?limit=1", 200, []string{"Successful sign-in"}},
+		{"/page/alerts?view=groups&limit=2", 200, []string{"Successful sign-in", "Show more groups", "of lower levels"}},
 		{"/page/alerts?field=srcip&limit=2", 200, []string{"198.51.100.0 12", "Show more values"}},
 		{"/page/alerts?rule=x", 200, []string{"rule.id is a whole number", "!No alert"}},
 		{"/page/alerts?before=x", 200, []string{"starts again", "64 alerts"}},

@@ -81,7 +81,7 @@ func TestSources_AcrossAFailover(t *testing.T) {
 		queueEvents(t, worker, 1, "2:192.0.2.8:Mar  3 08:15:02 "+host+" doorctl[7]: door forced")
 	}
 	c.Wait("a group of alerts for each device", func() bool {
-		groups := user.get("/page/alerts").html
+		groups := user.get("/page/alerts?view=groups").html
 		return strings.Contains(groups, "group/100900/000/north") && strings.Contains(groups, "group/100900/000/south")
 	})
 	text := user.get("/page/alerts?view=list&query=agent:north").text()
@@ -92,7 +92,7 @@ func TestSources_AcrossAFailover(t *testing.T) {
 	// A device that calls itself like an agent doesn't reach that agent's readers.
 	queueEvents(t, worker, 1, "2:192.0.2.8:Mar  3 08:15:02 "+keyOf(1).Name+" doorctl[7]: door forced")
 	c.Wait("the device's alert", func() bool {
-		return strings.Contains(user.get("/page/alerts").html, "group/100900/000/"+keyOf(1).Name)
+		return strings.Contains(user.get("/page/alerts?view=groups").html, "group/100900/000/"+keyOf(1).Name)
 	})
 	if found := limited.Get("/alerts?query=rule:100900").Body; strings.Contains(string(found), "door forced") {
 		t.Errorf("the reader of one agent finds %s", found)

@@ -54,7 +54,11 @@ func (l *alertList) Export(format string) string {
 		incomplete = "1"
 	}
 	state := strings.TrimSpace(l.StateWord())
-	return l.Filter.link(exportPath, "format", format, "incomplete", incomplete, "state", state, "view", "", "field", "")
+	changes := []string{"format", format, "incomplete", incomplete, "state", state, "view", "", "field", ""}
+	if l.Filter.IsInbox { // its defaults aren't those of an export
+		changes = append(changes, "since", l.Filter.sinceOrAll(), "level", strconv.Itoa(l.Filter.Level))
+	}
+	return l.Filter.link(exportPath, changes...)
 }
 
 // exportAlerts sends all alerts that the request's filter selects, the newest first.

@@ -20,6 +20,11 @@ const (
 	groupsView = ""
 	listView   = "list"
 	topView    = "top"
+
+	// Without a view, a search shows groups, and otherwise the inbox shows its rows. These values
+	// choose one of the two.
+	inboxView      = "inbox"
+	flatGroupsView = "groups"
 )
 
 const (
@@ -40,6 +45,7 @@ type alertFilter struct {
 	Archives     bool
 	State        inbox.State // the state in effect; empty if the view ignores the inbox
 	View, Field  string
+	IsInbox      bool // the view shows rows instead of groups; View is groupsView then
 	limit        int
 
 	Mistake   *mistake // if not nil, the filter can't be searched for
@@ -78,6 +84,10 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	f.values = filled(url.Values{
 		"query": {f.Text}, "level": {level}, "since": {f.Since}, "until": {f.Until}, "archives": {get("archives")}, "view": {f.View}, "field": {f.Field},
 	}, "query", "level", "since", "until", "archives", "view", "field")
+	f.IsInbox = !f.Archives && (f.View == inboxView || f.View == groupsView && f.Text == "")
+	if f.View == inboxView || f.View == flatGroupsView {
+		f.View = groupsView
+	}
 	if f.Since == "" && f.Until == "" {
 		f.Since = "24h"
 	}
@@ -98,7 +108,7 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 	case nowErr != nil:
 		return nil, badFilter("The parameter “now” must be a time, such as 2026-05-14T09:30:00Z.")
 	case !slices.Contains([]string{groupsView, listView, topView}, f.View):
-		return nil, badFilter("The view must be list or top, or be left out.")
+		return nil, badFilter("The view must be inbox, groups, list or top, or be left out.")
 	case !slices.Contains([]string{"", "0", "1"}, get("archives")):
 		return nil, badFilter("The parameter “archives” must be 1 or 0.")
 	case !fits(f.Here(), f.limit):
@@ -113,7 +123,7 @@ func parseAlertFilter(query url.Values) (*alertFilter, error) {
 
 // automaticLevel hides low alerts, unless the user searches for something.
 func (f *alertFilter) automaticLevel() int {
-	if f.Text != "" || f.Archives {
+	if f.Text != "" && !f.IsInbox || f.Archives {
 		return 0
 	}
 	return alertsearch.Medium
@@ -223,13 +233,19 @@ func (f *alertFilter) Scope() string {
 	if f.Level == 0 {
 		return f.period()
 	}
-	return "of level " + strconv.Itoa(f.Level) + " and up " + f.period()
+	levels := "of level " + strconv.Itoa(f.Level) + " and up"
+	if f.Since == "" && f.Until == "" {
+		levels += ","
+	}
+	return levels + " " + f.period()
 }
 
 func (f *alertFilter) period() string {
 	since, until, _ := alertquery.Period(f.Since, f.Until, cmp.Or(f.now, time.Now())) // the filter has no mistake
 	last := lastForm.FindStringSubmatch(f.Since)
 	switch {
+	case f.Since == "" && f.Until == "":
+		return "of any age"
 	case since.IsZero() && until.IsZero():
 		return "of all time"
 	case since.IsZero():

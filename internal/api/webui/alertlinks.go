@@ -73,16 +73,26 @@ func (f *alertFilter) More() string {
 
 // Views returns the tabs above the results.
 func (f *alertFilter) Views() (tabs []tab) {
-	for _, v := range []option{{Value: groupsView, Name: "Groups"}, {Value: listView, Name: "List"}, {Value: topView, Name: "Top values"}} {
-		tabs = append(tabs, tab{link{v.Name, f.With("view", v.Value, "field", "")}, v.Value == f.View})
+	add := func(name, view string, isCurrent bool) {
+		tabs = append(tabs, tab{link{name, f.With("view", view, "field", "")}, isCurrent})
 	}
+	rows, groups := "", flatGroupsView
+	if f.Text != "" || f.Archives {
+		rows, groups = inboxView, ""
+	}
+	if !f.Archives {
+		add("Inbox", rows, f.IsInbox)
+	}
+	add("Groups", groups, f.View == groupsView && !f.IsInbox)
+	add("List", listView, f.View == listView)
+	add("Top values", topView, f.View == topView)
 	return tabs
 }
 
 // Periods returns links to the usual periods.
 func (f *alertFilter) Periods() (tabs []tab) {
 	for _, p := range [][2]string{{"1h", "Last hour"}, {"24h", "24 hours"}, {"7d", "7 days"}, {"30d", "30 days"}, {"all", "All time"}} {
-		tabs = append(tabs, tab{link{p[1], f.With("since", p[0], "until", "")}, p[0] == f.Since && f.Until == ""})
+		tabs = append(tabs, tab{link{p[1], f.With("since", p[0], "until", "")}, p[0] == f.sinceOrAll() && f.Until == ""})
 	}
 	return tabs
 }

@@ -83,6 +83,12 @@ func (s *slowSearches) began(key string) time.Time {
 	return s.byKey[key].began
 }
 
+func (s *slowSearches) forget(key string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.byKey, key)
+}
+
 func (s *slowSearches) note(key string, found *alertsearch.Result) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,7 +15,6 @@ type alertsPage struct {
 	List   *alertList // nil if the filter has a mistake
 	Pace   pace
 	Did    string // confirms the action that has led here
-	Older  *link  // leads to older open alerts; may be nil
 }
 
 func (h *Handler) alerts(r *request) (content, error) {
@@ -23,16 +22,24 @@ func (h *Handler) alerts(r *request) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
+	f.useInboxPeriod()
 	page := &alertsPage{Filter: f, Did: confirmation(r)}
 	if f.Mistake == nil {
-		if page.List, err = h.findAlerts(r, f, f.query()); err != nil {
+		q := f.query()
+		if f.IsInbox {
+			q.Groups = 0
+			q.Fold = &alertsearch.Fold{Rows: f.limit}
+		}
+		if page.List, err = h.findAlerts(r, f, q); err != nil {
 			return content{}, err
 		}
 		page.List.ShowAgent, page.List.ShowRuleAndGroups = true, true
 		page.Pace = newPace(alertsPath, page.List)
-		page.Older = h.olderOpen(r, page.List)
 		if f.View == groupsView && !f.Archives {
 			page.List.Form = newInboxForm(r, f.Here(), "")
+		}
+		if page.List.Form != nil {
+			page.List.Form.HasRows = f.IsInbox
 		}
 	}
 	return content{template: "alerts", title: "Alerts", data: page, still: f.Mistake != nil}, nil

@@ -3,7 +3,6 @@ package webui
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -18,9 +17,6 @@ import (
 // This file shows the states of the inbox in the views of alerts. inboxform.go changes them.
 
 const (
-	// olderTime bounds the search for open alerts before the default period.
-	olderTime = 500 * time.Millisecond
-
 	threadTime      = 5 * time.Second
 	entriesInThread = 200
 	noteInRow       = 160 // characters
@@ -35,7 +31,7 @@ func (f *alertFilter) setState(text string) error {
 		f.values.Set("state", text)
 	case text != "":
 		return badFilter("The state must be open, taken, closed or all.")
-	case f.Text == "":
+	case f.Text == "" || f.IsInbox:
 		f.State = inbox.Open
 	}
 	if f.State == inbox.Taken && !f.values.Has("since") && f.Until == "" {
@@ -72,7 +68,7 @@ func (l *alertList) FromLevel(level string) string {
 	if l.StateWord() == "" {
 		return l.Filter.With("level", level)
 	}
-	return l.Filter.With("level", level, "state", string(inbox.All), "since", l.Filter.Since)
+	return l.Filter.With("level", level, "state", string(inbox.All), "since", l.Filter.sinceOrAll())
 }
 
 // Excerpt returns the start of a note, for a row.
@@ -81,35 +77,6 @@ func (*alertList) Excerpt(text string) string {
 		return string(letters[:noteInRow]) + "…"
 	}
 	return text
-}
-
-// olderOpen returns a sentence if alerts before the default period may still be open, with their URL.
-// The search has to pass all closed alerts, so the first screen leaves it to the script's updates.
-func (h *Handler) olderOpen(r *request, l *alertList) *link {
-	f := l.Filter
-	isInbox := f.State == inbox.Open && f.Since == "24h" && f.Until == "" && l.Inbox.Epoch != ""
-	hasOlder := !l.Oldest.IsZero() && l.Oldest.Before(l.Since)
-	if !isInbox || !l.Done || !hasOlder {
-		return nil
-	}
-	unknown := &link{"Older alerts may still be open.", f.With("since", inbox.LookBack)}
-	if !r.isUpdate() {
-		return unknown
-	}
-	q := alertsearch.Query{Text: f.Text, Level: f.Level, State: inbox.Open, Since: inbox.LookBack, Until: f.Since, Rows: 1}
-	key := fmt.Sprint(r.permissionsKey(), l.Inbox, q)
-	found, err := h.olderAlerts.get(r.Context(), key, func(ctx context.Context) (*alertsearch.Result, error) {
-		ctx, cancel := context.WithTimeout(ctx, olderTime)
-		defer cancel()
-		return h.cfg.Alerts.Search(ctx, r.searcher(), q)
-	})
-	switch {
-	case err != nil || !found.Done:
-		return unknown
-	case len(found.Rows) > 0:
-		return &link{"Older alerts are still open.", unknown.Path}
-	}
-	return nil
 }
 
 // groupThread is the data of the template "inbox-thread": the group of an opened alert.

@@ -23,6 +23,7 @@ type inboxForm struct {
 	AfterClose   string // takes the place of Back after a closing
 	Reason, Text string
 	Tickets      []string // tickets of the groups that are chosen already
+	HasRows      bool     // the tickets are those of rows, so the confirmation counts alerts instead of groups
 }
 
 // newInboxForm returns an empty form, or nil if the user may change no group.
@@ -32,6 +33,9 @@ func newInboxForm(r *request, back, afterClose string) *inboxForm {
 	}
 	return &inboxForm{CSRF: r.session.CSRF, Back: back, AfterClose: afterClose}
 }
+
+// DefaultReason returns the reason of a closing with one click.
+func (*inboxForm) DefaultReason() string { return closeReasons[0] }
 
 // Reasons returns the options of the field "Close as".
 func (f *inboxForm) Reasons() []option {
@@ -57,11 +61,13 @@ func postedInboxForm(r *request) *inboxForm {
 		AfterClose: posted.Get("closed"),
 		Reason:     posted.Get("reason"),
 		Text:       strings.TrimSpace(posted.Get("text")),
-		Tickets:    posted["ticket"],
+		HasRows:    posted.Has("rows"),
 	}
+	chosen := posted["ticket"]
 	if posted.Has("only") { // the button of one row
-		form.Tickets = posted["only"]
+		chosen = posted["only"]
 	}
+	form.Tickets = strings.Fields(strings.Join(chosen, " ")) // a row can have several
 	return form
 }
 
@@ -100,15 +106,30 @@ func (h *Handler) triage(r *request) (content, error) {
 	}
 	to := must(url.ParseRequestURI(next)) // returnAddress has parsed it
 	did := string(action) + "." + strconv.Itoa(len(answer.Data.Changed))
+	if form.HasRows {
+		alerts := 0
+		for _, entry := range answer.Data.Changed {
+			alerts += entry.Count
+		}
+		did = string(action) + "." + strconv.Itoa(alerts) + inAlerts
+	}
 	return content{redirect: address(to.EscapedPath(), to.Query(), "did", did)}, nil
 }
+
+// inAlerts ends the parameter "did" if that counts alerts.
+const inAlerts = ".alerts"
 
 // confirmation returns the sentence for the parameter "did" of triage, or "".
 func confirmation(r *request) string {
 	action, digits, _ := strings.Cut(r.URL.Query().Get("did"), ".")
+	one, many := "group", "groups"
+	digits, countsAlerts := strings.CutSuffix(digits, inAlerts)
+	if countsAlerts {
+		one, many = "alert", "alerts"
+	}
 	n, err := strconv.Atoi(digits)
 	if err != nil || !slices.Contains(inbox.Actions, inbox.Action(action)) {
 		return ""
 	}
-	return "You " + inbox.Action(action).Done() + " " + count(n, "group", "groups") + "."
+	return "You " + inbox.Action(action).Done() + " " + count(n, one, many) + "."
 }

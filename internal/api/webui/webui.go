@@ -100,7 +100,6 @@ type Handler struct {
 	groupChoices shared[[]string]
 	agentChoices shared[[]agentItem]
 	updates      shared[[]byte]
-	olderAlerts  shared[*alertsearch.Result]
 
 	drafts, anonymousDrafts atomic.Int32 // see maxLargeDrafts
 
@@ -112,7 +111,6 @@ type Handler struct {
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, mux: http.NewServeMux(), cookies: newCookieKeys(cfg.Secret, cfg.MastersSecret)}
 	h.manual = manual.New(cfg.Manual, helpPath(""))
-	h.olderAlerts.keep = time.Minute
 	h.postures.isCostly = true
 	h.trends.isCostly = true
 	h.updates.keep = time.Second      // cache briefly: the browser's script takes the current time from each update

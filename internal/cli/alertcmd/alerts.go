@@ -25,12 +25,12 @@ type Alerts struct {
 	Resend alertsResendCmd `cmd:"" help:"Send stored alerts to a destination again. Only the indexer recognises alerts that it has already, unless the node's name or the indices' suffixes have changed since. For the indexer, the command refuses if it finds indices of another period or Filebeat's alerts; if it may not look, it only warns."`
 	Verify alertsVerifyCmd `cmd:"" help:"Compare old alerts and archives with their checksums. The exit code is 1 if they differ."`
 
-	Inbox   alertsInboxCmd   `cmd:"" help:"List the open groups of alerts, the most important first."`
-	Take    alertsTakeCmd    `cmd:"" help:"Say that you deal with groups of alerts."`
-	Release alertsReleaseCmd `cmd:"" help:"Give taken groups back."`
-	Close   alertsCloseCmd   `cmd:"" help:"Close the listed alerts of groups. A later alert reopens its group."`
+	Inbox   alertsInboxCmd   `cmd:"" help:"List the open incidents and alerts, the most important first."`
+	Take    alertsTakeCmd    `cmd:"" help:"Say that you deal with rows of the inbox."`
+	Release alertsReleaseCmd `cmd:"" help:"Give taken rows back."`
+	Close   alertsCloseCmd   `cmd:"" help:"Close the listed alerts of rows. A later alert is open again."`
 	Reopen  alertsReopenCmd  `cmd:"" help:"Reopen closed alerts."`
-	Note    alertsNoteCmd    `cmd:"" help:"Add a note to groups of alerts."`
+	Note    alertsNoteCmd    `cmd:"" help:"Add a note to rows of the inbox."`
 	History alertsHistoryCmd `cmd:"" help:"List who has taken, closed or commented on which alerts."`
 }
 

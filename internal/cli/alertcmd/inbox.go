@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"strconv"
-	"strings"
 
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/inbox"
@@ -18,15 +18,16 @@ import (
 // alertsInboxCmd implements "testudo alerts inbox".
 type alertsInboxCmd struct {
 	periodFlags
-	Limit int      `default:"50" placeholder:"N" help:"Show at most this many groups. Default: 50."`
-	Query []string `arg:"" optional:"" help:"Words and conditions, as for list. Default: level:>=7."`
+	Limit  int      `default:"50" placeholder:"N" help:"Show at most this many rows, and every high one. Default: 50."`
+	Groups bool     `help:"List each rule on each host alone."`
+	Query  []string `arg:"" optional:"" help:"Words and conditions, as for list. Default: level:>=7."`
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*alertsInboxCmd) Help() string {
-	return "A group holds the alerts of one rule on one agent. Its ID stands for exactly the listed alerts; " +
+	return "A row holds an incident, or the alerts of one rule on all hosts. Its ID stands for exactly the listed alerts; " +
 		"pass it to take, release, close, reopen or note. " +
-		"With --state taken, the default period is 30 days. " + incompleteHelp
+		"Without --since, open and taken alerts are listed at any age, and others for 30 days. " + incompleteHelp
 }
 
 // Validate checks --limit.
@@ -37,35 +38,46 @@ func (c *alertsInboxCmd) Validate() error {
 	return nil
 }
 
-// Run prints the groups.
+// Run prints the rows, or the groups.
 func (c *alertsInboxCmd) Run(e *command.Env) error {
 	c.State = cmp.Or(c.State, inbox.Open)
-	if c.State == inbox.Taken && c.Until == "" {
-		c.Since = cmp.Or(c.Since, inbox.LookBack)
-	}
-	if len(c.Query) == 0 {
-		c.Query = []string{"level:>=" + strconv.Itoa(alertsearch.Medium)}
-	}
-	r := searchapi.Request{Operation: searchapi.Groups, Limit: c.Limit}
+	r := searchapi.Request{Operation: searchapi.Inbox, Limit: c.Limit}
 	return c.withSearch(e, r, c.Query, func(s *alertSearch) error {
-		return s.printCounts(c.JSON, c.table, c.hint)
+		if c.Groups {
+			return c.printGroups(s)
+		}
+		a, err := s.finish()
+		status := alertclient.RefusalStatus(err)
+		if status == http.StatusBadRequest || status == http.StatusNotFound { // the request is valid, so the node runs Testudo 0.4
+			return c.printGroups(s)
+		}
+		if err != nil {
+			return err
+		}
+		return c.printRows(s, a)
 	})
 }
 
-// hint says how to see the groups that the list leaves out.
-func (c *alertsInboxCmd) hint(a *searchapi.Answer) string {
-	var hints []string
-	if a.More {
-		hints = append(hints, "There are further groups; show them with --limit.")
+// askForGroups changes a request for rows into one for the groups of the same alerts.
+func askForGroups(r *searchapi.Request) {
+	r.Operation = searchapi.Groups
+	r.Query = cmp.Or(r.Query, "level:>="+strconv.Itoa(alertsearch.Medium))
+	if since := inbox.DefaultSince(r.State); r.Since == "" && (since == "" || r.Until == "") {
+		r.Since = cmp.Or(since, "all")
 	}
-	hasOlder := !a.Oldest.IsZero() && a.Oldest.Before(a.Since)
-	if c.State == inbox.Open && c.Since == "" && hasOlder {
-		hints = append(hints, "Older alerts may still be open; show them with --since "+inbox.LookBack+".")
-	}
-	return strings.Join(hints, " ")
 }
 
-func (c *alertsInboxCmd) table(a *searchapi.Answer, _ int) string {
+func (c *alertsInboxCmd) printGroups(s *alertSearch) error {
+	askForGroups(&s.request)
+	return s.printCounts(c.JSON, c.groupTable, func(a *searchapi.Answer) string {
+		if a.More {
+			return "There are further groups; show them with --limit."
+		}
+		return ""
+	})
+}
+
+func (c *alertsInboxCmd) groupTable(a *searchapi.Answer, _ int) string {
 	rows := make([][]string, len(a.Groups))
 	for i := range a.Groups {
 		g := &a.Groups[i]

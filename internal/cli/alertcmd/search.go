@@ -88,7 +88,7 @@ func (s *alertSearch) summarise(a *searchapi.Answer, found int, more string) {
 // periodText returns the words about the period of a search, after a space, or "".
 func periodText(r *searchapi.Request, a *searchapi.Answer) (text string) {
 	switch {
-	case r.Since == "" && r.Until == "":
+	case r.Since == "" && r.Until == "" && r.Operation != searchapi.Inbox:
 		text += " in the last 24 hours (change that with --since)"
 	case a.Since.IsZero() && !a.Oldest.IsZero():
 		text += " since the first file, of " + a.Oldest.UTC().Format(time.DateOnly) + ","

@@ -14,7 +14,7 @@ import (
 // triageFlags are the flags of the commands that change groups of alerts.
 type triageFlags struct {
 	command.ClusterFlags
-	Query string   `placeholder:"QUERY" help:"The query with which you have listed the groups, if it left out some of their alerts."`
+	Query string   `placeholder:"QUERY" help:"The query with which you have listed the rows, if it left out some of their alerts."`
 	IDs   []string `arg:"" name:"id" help:"An ID from 'testudo alerts inbox', or a ticket from its JSON."`
 }
 

@@ -39,7 +39,6 @@ func IDOf(g *searchapi.Group, state inbox.State) GroupID {
 	if state == inbox.Taken {
 		state = inbox.Open
 	}
-	sum := func(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
 	id := GroupID{
 		rule:  strconv.Itoa(g.Rule),
 		agent: g.AgentID,
@@ -47,12 +46,20 @@ func IDOf(g *searchapi.Group, state inbox.State) GroupID {
 		first: g.First.UnixMilli(),
 		last:  g.Last.UnixMilli(),
 		count: g.Count,
-		name:  sum(g.AgentName)[:4],
-	}
-	if g.Inbox != nil && g.Inbox.TakenBy != "" {
-		id.owner = sum(g.Inbox.TakenBy)[:2]
+		name:  checksum(g.AgentName)[:4],
+		owner: ownerSum(g.Inbox),
 	}
 	return id
+}
+
+func checksum(text string) string { return fmt.Sprintf("%08x", crc32.ChecksumIEEE([]byte(text))) }
+
+// ownerSum returns a short checksum of the owner, or "" if there is none.
+func ownerSum(s *inbox.Standing) string {
+	if s == nil || s.TakenBy == "" {
+		return ""
+	}
+	return checksum(s.TakenBy)[:2]
 }
 
 func (id GroupID) String() string {
@@ -64,7 +71,7 @@ func (id GroupID) String() string {
 func parseID(text string) (GroupID, error) {
 	m := idForm.FindStringSubmatch(text)
 	if m == nil {
-		return GroupID{}, fmt.Errorf("%.60q isn't the ID of a group; copy it from 'testudo alerts inbox'", text)
+		return GroupID{}, fmt.Errorf("%.60q isn't the ID of a group or a row; copy it from 'testudo alerts inbox'", text)
 	}
 	count, _ := strconv.Atoi(m[4]) // the pattern admits only numbers
 	first, _ := strconv.ParseInt(m[5], 36, 64)
@@ -81,11 +88,14 @@ func parseID(text string) (GroupID, error) {
 	}, nil
 }
 
-// AddGroup adds a group to a request, by its GroupID or its ticket. query is that of the list.
+// AddGroup adds a group or a row to a request, by its ID or its ticket. query is that of the list.
 func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query string) error {
-	if strings.HasPrefix(text, inbox.TicketPrefix) {
+	if inbox.IsTicket(text) {
 		r.Tickets = append(r.Tickets, text)
 		return nil
+	}
+	if rowForm.MatchString(text) {
+		return s.addRow(ctx, r, text, query)
 	}
 	id, err := parseID(text)
 	if err != nil {
@@ -119,11 +129,19 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 	return nil
 }
 
-// IsGroupID reports whether text has the form of a GroupID.
-func IsGroupID(text string) bool { return idForm.MatchString(text) }
+// IsGroupID reports whether text has the form of a GroupID, or of the ID of a row.
+func IsGroupID(text string) bool { return idForm.MatchString(text) || rowForm.MatchString(text) }
 
-// LatestOf returns the reference of the latest alert that a GroupID stands for.
+// LatestOf returns the reference of the latest alert that a GroupID stands for. For an incident
+// it returns the alert after which that is named.
 func (s *Source) LatestOf(ctx context.Context, text string) (string, error) {
+	if rowForm.MatchString(text) {
+		row, err := s.findRow(ctx, text, "", false)
+		if err != nil {
+			return "", err
+		}
+		return row.Lead, nil
+	}
 	id, err := parseID(text)
 	if err != nil {
 		return "", err
@@ -142,9 +160,10 @@ func (s *Source) LatestOf(ctx context.Context, text string) (string, error) {
 
 func (id GroupID) hasNameOf(g searchapi.Group) bool { return IDOf(&g, id.state).name == id.name }
 
+func stamp(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }
+
 // searchGroups returns the groups with the rule, agent and period of id, and the gaps of the search.
 func (s *Source) searchGroups(ctx context.Context, id GroupID, query string) (_ *searchapi.Answer, gaps []string, _ error) {
-	stamp := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339Nano) }
 	r := searchapi.Request{
 		Operation: searchapi.Groups,
 		State:     id.state,
@@ -175,12 +194,9 @@ func (s *Source) findGroup(ctx context.Context, id GroupID, query string) (*sear
 		return &a.Groups[i], gaps, nil
 	}
 
-	if _, err := s.node.InboxHistory(ctx, inbox.HistoryQuery{Limit: 1}); err != nil { // its error explains a missing inbox
-		return nil, nil, s.node.Advise(err)
-	}
 	reasons := slices.Concat(a.Notes, gaps)
 	if i < 0 {
 		reasons = append(reasons, "Its alerts may be gone; list the groups again.")
 	}
-	return nil, nil, fmt.Errorf("can't find rule %s on agent %s in the inbox. %s", id.rule, id.agent, strings.Join(reasons, " "))
+	return nil, nil, s.whyNoTicket(ctx, fmt.Errorf("can't find rule %s on agent %s in the inbox. %s", id.rule, id.agent, strings.Join(reasons, " ")))
 }

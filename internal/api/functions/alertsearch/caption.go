@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"testudo/internal/installation/agent"
 )
 
 // The index has no texts, so a node reads the lines of its first small groups to find what their
@@ -68,26 +70,36 @@ type member struct {
 	offset, time int64
 }
 
+// row returns the place of the member, which is an alert of the given agent.
+func (m member) row(id agent.ID) Row {
+	at := m.block.start
+	at.Offset = m.offset
+	return Row{Node: at.node(), Position: at, Time: time.UnixMilli(m.time), Agent: id}
+}
+
 type memberBlock struct {
 	start    Position
 	isPacked bool // reading one line costs the whole block
 }
 
 // noteMembers notes the places of a block's matches, after add has counted them.
-func (c *groupCounter) noteMembers(s *scanner) {
+func (c *groupCounter) noteMembers(s *scanner, block *memberBlock) {
+	ofRule, ofGroup, inAll := maxMembersOfRule, maxComparedGroup, maxMembers
+	if c.isFolding {
+		ofRule, ofGroup, inAll = maxFoldedOfRule, maxFoldedOfRule, maxFoldedMembers
+	}
 	b := s.block
 	isNoted := make([]bool, b.Kinds())
 	for kind := range isNoted {
 		rule, _ := b.Rule(kind)
 		n := c.rules[max(rule, 0)]
-		isNoted[kind] = n > 0 && n <= maxMembersOfRule
+		isNoted[kind] = n > 0 && n <= ofRule
 	}
-	if c.members >= maxMembers || !slices.Contains(isNoted, true) {
+	if c.members >= inAll || !slices.Contains(isNoted, true) {
 		return
 	}
-	block := &memberBlock{start: s.position(0), isPacked: s.fetched != nil || s.file.Compressed}
 	for i, row := range s.rows {
-		if g := c.ofRows[i]; g.count <= maxComparedGroup && isNoted[b.Kind(row)] {
+		if g := c.ofRows[i]; g.count <= ofGroup && isNoted[b.Kind(row)] {
 			g.members = append(g.members, member{block, s.offset(row), b.Time(row)})
 			c.members++
 		}
@@ -119,9 +131,7 @@ func (t *tally) takeMembers(listed []nodeGroup) map[groupKey][]*Row {
 		packed = needed
 		room -= g.count
 		for _, m := range g.members {
-			at := m.block.start
-			at.Offset = m.offset
-			rows[key] = append(rows[key], &Row{Node: at.node(), Position: at, Time: time.UnixMilli(m.time), Agent: key.Agent})
+			rows[key] = append(rows[key], new(m.row(key.Agent)))
 		}
 	}
 	for _, g := range t.groups.groups {

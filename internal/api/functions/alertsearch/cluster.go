@@ -88,7 +88,11 @@ func (c *Cluster) Search(ctx context.Context, who User, q Query) (found *Result,
 	}
 	found, err = c.results.get(ctx, string(key), func(ctx context.Context) (*Result, error) {
 		q.Now = orNow(q.Now)
-		found := c.searchInbox(ctx, who, q, view)
+		search := c.searchInbox
+		if q.Fold != nil {
+			search = c.searchFolded
+		}
+		found := search(ctx, who, q, view)
 		if !found.Done || found.hasOpenLoss {
 			return found, errProvisional
 		}

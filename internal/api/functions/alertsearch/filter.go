@@ -22,6 +22,7 @@ type filter struct {
 	query        *alertquery.Expr
 	since, until time.Time // zero if unlimited
 	level        int
+	windows      []period // unless empty, blocks outside them are skipped
 
 	visible clearance
 	members map[string]clearance // of the groups that the query names
@@ -64,6 +65,9 @@ func (f *filter) period() (first, last int64) {
 }
 
 func (f *filter) overlaps(e *alertindex.Extent) bool {
+	if len(f.windows) > 0 && !slices.ContainsFunc(f.windows, period{e.Oldest, e.Newest}.overlaps) {
+		return false
+	}
 	first, last := f.period()
 	return e.Newest >= first && e.Oldest <= last || e.Oldest > e.Newest // the latter has only damaged lines
 }
@@ -89,6 +93,7 @@ type scanner struct {
 	isInDoubt agentSet           // see filter.doubtsAbout
 	passes    []agentSet         // for each test that depends only on the agent
 	truths    []alertquery.Truth // by kind, source or list
+	isTooLow  []bool             // by kind; empty without filter.level
 	digits    []byte
 	states    rowStates
 	found     []blockValues // for each counted field
@@ -139,6 +144,11 @@ func (s *scanner) matchRows() error {
 	s.noteDoubts()
 	b := s.block
 	first, last := s.period()
+	s.isTooLow = s.isTooLow[:0]
+	for kind := 0; s.level > 0 && kind < b.Kinds(); kind++ {
+		_, level := b.Rule(kind)
+		s.isTooLow = append(s.isTooLow, level < s.level)
+	}
 	for row, truth := range slices.Backward(s.matcher.Rows(b.Rows(), s.fill)) {
 		kind := b.Kind(row)
 		if kind == alertindex.Damaged {
@@ -148,13 +158,11 @@ func (s *scanner) matchRows() error {
 		if truth == alertquery.No {
 			continue
 		}
-		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b, b.Source(row)) {
+		if s.level > 0 && s.isTooLow[kind] {
 			continue
 		}
-		if s.level > 0 {
-			if _, level := b.Rule(kind); level < s.level {
-				continue
-			}
+		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b, b.Source(row)) {
+			continue
 		}
 		if truth == alertquery.Maybe {
 			if err := s.readText(); err != nil {

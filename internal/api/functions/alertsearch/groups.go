@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 )
@@ -34,9 +35,12 @@ type groupKey struct {
 	Rule  int32    `json:"rule"`
 	Agent agent.ID `json:"agent"`
 	Host  string   `json:"host,omitempty"` // see Group.Host
+	Cut   int32    `json:"cut,omitempty"`  // see Group.Cut
 }
 
-func (g *Group) key() groupKey { return groupKey{int32(g.Rule), g.Agent, g.Host} }
+func (k groupKey) inInbox() inbox.Key { return inbox.Key{Rule: k.Rule, Agent: k.Agent, Host: k.Host} }
+
+func (g *Group) key() groupKey { return groupKey{int32(g.Rule), g.Agent, g.Host, g.Cut} }
 
 // hostOf returns the Group.Host of the alerts with this agent and name.
 func hostOf(id agent.ID, name []byte) string {
@@ -72,6 +76,9 @@ type groupCounter struct {
 	hasForgotten bool
 	members      int // number of members in all groups
 
+	isFolding bool     // see Query.Fold
+	cuts      cutIndex // likewise
+
 	// ofAgents indexes the groups without a host by a key that is much quicker to hash (BenchmarkInbox).
 	ofAgents map[agentRule]*countedGroup
 	ofRows   []*countedGroup // the groups of the current block's matches
@@ -80,6 +87,7 @@ type groupCounter struct {
 type agentRule struct {
 	agent agent.ID
 	rule  int32
+	cut   int32
 }
 
 type countedGroup struct {
@@ -89,11 +97,15 @@ type countedGroup struct {
 	members      []member // all matches, or too few to be of use
 	bars         [GroupBars]uint32
 	seen         Seen
+
+	// Only with Query.Fold.
+	name        string // of the latest match's agent
+	latestBlock *memberBlock
 }
 
 // groupOf returns the group with a key, which it adds if necessary.
 func (c *groupCounter) groupOf(key groupKey) *countedGroup {
-	short := agentRule{key.Agent, key.Rule}
+	short := agentRule{key.Agent, key.Rule, key.Cut}
 	if g := c.ofAgents[short]; g != nil {
 		return g
 	}
@@ -118,15 +130,21 @@ func (c *groupCounter) add(s *scanner, a axis) {
 	keyOf := s.groupKeys()
 	perKind := make([]int, b.Kinds())
 	c.ofRows = c.ofRows[:0]
+	block := &memberBlock{start: s.position(0), isPacked: s.fetched != nil || s.file.Compressed}
 	for _, row := range s.rows {
 		kind := b.Kind(row)
 		ms := b.Time(row)
 		_, level := b.Rule(kind)
-		g := c.groupOf(keyOf(row))
+		key := keyOf(row)
+		key.Cut = c.cuts.find(key, ms)
+		g := c.groupOf(key)
 		c.ofRows = append(c.ofRows, g)
 		isLatest := g.count == 0 || ms > g.latest.time || ms == g.latest.time && s.position(row).compare(g.latest.at) > 0
 		if isLatest {
 			g.latest = s.hit(row)
+		}
+		if isLatest && c.isFolding {
+			g.noteLatest(b.Name(b.Source(row)), block)
 		}
 		g.count++
 		g.level = max(g.level, level)
@@ -143,7 +161,7 @@ func (c *groupCounter) add(s *scanner, a axis) {
 			c.rules[max(rule, 0)] += n
 		}
 	}
-	c.noteMembers(s)
+	c.noteMembers(s, block)
 	if len(c.groups) > maxCountedGroups {
 		for _, g := range c.ranked(rareRules(c.rules), time.Time{}, nil)[maxCountedGroups/2:] {
 			delete(c.groups, g.key)
@@ -169,6 +187,9 @@ func (c *groupCounter) ranked(isRare func(rule int) bool, weekStart time.Time, p
 		list = append(list, rank{key: key, level: g.level, last: g.latest.time, isRare: isRare(int(key.Rule)), isNew: isNew})
 	}
 	sortRanks(list)
+	if c.isFolding {
+		putUrgentFirst(list)
+	}
 	return list
 }
 
@@ -241,12 +262,13 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 	}
 	listed := map[groupKey]bool{}
 	list := func(key groupKey) {
-		g := nodeGroup{Group{Rule: int(key.Rule), Agent: key.Agent, Host: key.Host}, past.has(key)}
+		g := nodeGroup{Group{Rule: int(key.Rule), Agent: key.Agent, Host: key.Host, Cut: key.Cut}, past.has(key)}
 		if own := c.groups[key]; own != nil {
 			g.Level = own.level
 			g.Count = own.count
 			g.Seen.add(own.seen)
 			g.Latest = own.latest.row()
+			g.Latest.AgentName = own.name
 			g.First = time.UnixMilli(own.first).UTC()
 			g.Last = g.Latest.Time
 			for i, n := range own.bars {
@@ -263,7 +285,11 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 			list(g.key)
 		}
 	}
+	limit := r.Groups
 	switch {
+	case c.isFolding:
+		limit = maxFoldedGroups
+		offer(limit, rareRules(c.rules), nil)
 	case r.IsShared: // only the sums over all nodes say what is rare or new, so offer the first groups for each outcome
 		offer(r.Groups+spareGroups, rareRules(c.rules), past)
 		offer(r.Groups+spareGroups, func(rule int) bool { return c.rules[rule] <= rareCount }, nil)
@@ -276,7 +302,7 @@ func (c *groupCounter) report(r *request, wanted []groupKey, past *history) node
 	for _, key := range wanted {
 		list(key)
 	}
-	out.More = len(c.groups) > r.Groups
+	out.More = len(c.groups) > limit
 	return out
 }
 
@@ -320,16 +346,21 @@ func mergeGroups(r *request, parts []nodeGroups, isWhole bool) (groups []Group, 
 		}
 	}
 	sortRanks(ranks)
+	limit := r.Groups
+	if r.Fold != nil {
+		limit = maxFoldedGroups
+		putUrgentFirst(ranks)
+	}
 	for i, place := range ranks {
 		s := sums[place.key]
-		if i < r.Groups {
+		if i < limit {
 			groups = append(groups, s.Group)
 		}
-		if s.nodes < len(parts) && (more || hasPast) && len(wanted) < maxWanted {
+		if r.Fold == nil && s.nodes < len(parts) && (more || hasPast) && len(wanted) < maxWanted {
 			wanted = append(wanted, place.key)
 		}
 	}
-	return groups, more || len(ranks) > r.Groups, wanted
+	return groups, more || len(ranks) > limit, wanted
 }
 
 func (g *Group) add(other *Group) {
@@ -337,6 +368,8 @@ func (g *Group) add(other *Group) {
 		return
 	}
 	g.addCaption(other)
+	g.Content = g.Content.plus(other.Content)
+	g.Cut = other.Cut
 	if g.Count == 0 || other.First.Before(g.First) {
 		g.First = other.First
 	}

@@ -39,6 +39,8 @@ func inboxRequest(function string) *dapi.Request {
 // needsGroupStates reports whether only alerts that somebody has touched can match.
 func (q *Query) needsGroupStates() bool { return q.State == inbox.Taken || q.State == inbox.Closed }
 
+const noStandings = "The master hasn’t said who has taken or closed these groups. "
+
 const listsClosed = " So closed alerts are listed too."
 
 // IgnoresState reports whether a result's note says that the search had no inbox.
@@ -64,12 +66,12 @@ func (c *Cluster) searchInbox(ctx context.Context, who User, q Query, view inbox
 			found = found.withNote(gap.String() + " Alerts that were closed then count as open.")
 		}
 	}
-	if !found.Done || len(found.Groups) == 0 {
+	if !found.Done || len(found.Groups) == 0 || q.Fold != nil {
 		return found
 	}
 	found.Groups = slices.Clone(found.Groups)
 	if err := c.addStandings(ctx, who, &q, found.Groups); err != nil {
-		return found.withNote("The master hasn’t said who has taken or closed these groups. " + err.Error())
+		return found.withNote(noStandings + err.Error())
 	}
 	return found
 }
@@ -81,32 +83,55 @@ func (r *Result) withNote(note string) *Result {
 	return &noted
 }
 
+// addStandings gives each group its standing, with a ticket of its own.
 func (c *Cluster) addStandings(ctx context.Context, who User, q *Query, groups []Group) error {
-	query, named := q.withinGroups()
-	sights := make([]inbox.Sight, len(groups))
+	sightOf := q.sights()
+	listed := make([]inbox.Listed, len(groups))
 	for i := range groups {
-		g := &groups[i]
+		listed[i].Sight = sightOf(&groups[i], groups[i].Title())
+	}
+	standings, err := c.standingsOf(ctx, who, listed)
+	for i, standing := range standings {
+		groups[i].Standing = standing
+	}
+	return err
+}
+
+// sights returns a function that says which alerts of a group the valid query q has shown.
+func (q *Query) sights() func(g *Group, title string) inbox.Sight {
+	query, named := q.withinGroups()
+	return func(g *Group, title string) inbox.Sight {
 		selection := inbox.Selection{Spans: g.Seen.Spans, Lowest: g.Seen.Lowest, Highest: g.Level, Query: query}
 		selection.Groups = slices.DeleteFunc(slices.Clone(named), func(name string) bool { return !slices.Contains(g.Latest.Groups, name) })
-		sights[i] = inbox.Sight{
-			Key:         inbox.Key(g.key()),
+		return inbox.Sight{
+			Key:         g.key().inInbox(),
 			Selection:   selection,
-			Description: g.Title(),
+			Description: title,
 			AgentName:   g.Latest.AgentName,
 			Open:        g.Count - g.Seen.Closed,
 			Closed:      g.Seen.Closed,
 			Uncovered:   g.Seen.uncovered,
 		}
 	}
-	r := inboxRequest(inbox.DescribeFunction)
-	if err := r.Args.Set("groups", sights); err != nil {
-		return err
+}
+
+// standingsOf returns the standing of each group, or none after an error.
+func (c *Cluster) standingsOf(ctx context.Context, who User, groups []inbox.Listed) (standings []*inbox.Standing, _ error) {
+	for batch := range slices.Chunk(groups, inbox.MaxGroups) {
+		r := inboxRequest(inbox.DescribeFunction)
+		if err := r.Args.Set("groups", batch); err != nil {
+			return nil, err
+		}
+		a, err := call[answer[[]*inbox.Standing]](ctx, c.cfg.Calls, who, r)
+		if err != nil {
+			return nil, err
+		}
+		if len(a.Data) != len(batch) {
+			return nil, sentence("Its answer can’t be read.")
+		}
+		standings = append(standings, a.Data...)
 	}
-	a, err := call[answer[[]*inbox.Standing]](ctx, c.cfg.Calls, who, r)
-	for i := range min(len(groups), len(a.Data)) {
-		groups[i].Standing = a.Data[i]
-	}
-	return err
+	return standings, nil
 }
 
 // withinGroups returns the text of a valid query, and the groups of agents that it names. It returns

@@ -27,7 +27,7 @@ func groupKeyOf(bucket tree) groupKey {
 	for _, field := range nameFields {
 		name = cmp.Or(name, bucket.at("key").text(field))
 	}
-	return groupKey{int32(rule), id, hostOf(id, []byte(name))}
+	return groupKey{Rule: int32(rule), Agent: id, Host: hostOf(id, []byte(name))}
 }
 
 // ofGroups selects the documents of some groups, and few others.
@@ -136,7 +136,7 @@ func (s *indexerSearch) describeGroups(ctx context.Context, groups []*Group) err
 	slices.SortFunc(places, byTime)
 	rows, err := s.read(ctx, places, false)
 	for _, row := range rows {
-		key := groupKey{int32(row.Rule), row.Agent, hostOf(row.Agent, []byte(row.AgentName))}
+		key := groupKey{Rule: int32(row.Rule), Agent: row.Agent, Host: hostOf(row.Agent, []byte(row.AgentName))}
 		if g := byKey[key]; g != nil {
 			g.Latest = row
 			g.Caption = s.captionOf(g, buckets[g])

@@ -25,7 +25,9 @@ type job struct {
 	misdated []misdating
 	deleted  problems // see reply.Deleted
 
-	captions map[groupKey]Caption // may be read once done is closed
+	// These may be read once done is closed.
+	captions map[groupKey]Caption
+	folded   nodeGroups // with Query.Fold
 
 	mu      sync.Mutex
 	started time.Time // moved ahead by each pause
@@ -45,8 +47,11 @@ const leaseTime = 2 * time.Second
 
 func (s *Store) newJob(user string, r *request, f *filter) *job {
 	j := &job{store: s, user: user, tally: newTally(r), done: make(chan struct{}), started: time.Now(), rows: map[Position]*Row{}}
-	if !r.readsAll() {
+	if !r.readsAll() || r.Fold != nil && r.Bars == 0 {
 		f.level = r.Level
+	}
+	if r.Trace != nil {
+		f.windows = r.Trace.Windows
 	}
 	visit := func(sc *scanner) error {
 		floor, err := j.tally.add(sc)
@@ -92,7 +97,11 @@ func (j *job) run(ctx context.Context) {
 	var first reply
 	rows := j.tally.fill(&first, &wanted{}, j.past)
 	j.describe(ctx, rows, true) // takes too long for a request if a file has no index
-	j.captions = j.compareMembers(ctx, first.Groups.List)
+	if j.tally.Fold != nil {
+		j.folded = j.foldGroups(ctx)
+	} else {
+		j.captions = j.compareMembers(ctx, first.Groups.List)
+	}
 	j.mu.Lock()
 	j.took = time.Since(j.started)
 	j.mu.Unlock()
@@ -101,12 +110,15 @@ func (j *job) run(ctx context.Context) {
 func (j *job) searchFiles(ctx context.Context) {
 	r := j.tally.request
 	j.checkFiles()
+	if r.Trace != nil {
+		j.scan.run(ctx)
+	}
 	if r.Rows > 0 || r.readsAll() {
 		j.scan.run(ctx)
 		j.findOlderDoubts(ctx)
 		j.checkMisdated(ctx)
 	}
-	if r.Groups > 0 {
+	if r.Groups > 0 && r.Fold == nil {
 		past := j.store.history(ctx, r)
 		j.mu.Lock()
 		j.past = past
@@ -196,6 +208,13 @@ func (j *job) reply(ctx context.Context, w wanted) *reply {
 	j.addCaptions(r)
 	for i := range r.Groups.List {
 		r.Groups.List[i].Latest.JSON = ""
+	}
+	if r.Done && j.tally.Fold != nil {
+		r.Groups = j.folded
+		r.Groups.List = slices.Clone(j.folded.List) // leaveOutUnread changes it
+	}
+	if r.Done && j.tally.tracer != nil {
+		r.Traces = j.tally.tracer.report()
 	}
 	j.mu.Lock()
 	r.HasStates = j.scan.filter.groupStates != nil

@@ -222,7 +222,7 @@ func TestEveryQueryAgreesWithAPlainScan(t *testing.T) {
 		for i := range all {
 			if s := &all[i]; s.agent != 1 && s.age < time.Duration(hours)*time.Hour && query.matches(s) {
 				want = append(want, s.name)
-				wantGroups[groupKey{int32(s.rule), s.agent, hostOf(s.agent, []byte("Web-000"))}]++
+				wantGroups[groupKey{Rule: int32(s.rule), Agent: s.agent, Host: hostOf(s.agent, []byte("Web-000"))}]++
 				for _, tag := range slices.Compact(slices.Clone(s.values["data.tags"])) {
 					wantTags[tag]++
 				}

@@ -57,6 +57,8 @@ type Query struct {
 	Values int      `json:"values,omitempty"` // return this many values of each field
 	Groups int      `json:"groups,omitempty"` // return this many groups of one rule and one agent
 	Firsts bool     `json:"firsts,omitempty"` // fill in Result.Firsts
+
+	Fold *Fold `json:"fold,omitempty"` // return the inbox's rows instead of groups; needs State
 }
 
 func (q *Query) readsAll() bool {
@@ -88,6 +90,9 @@ func (q *Query) Validate() error {
 	}
 	if q.State != "" && q.Archives {
 		return errors.New("archived events have no state; leave it out")
+	}
+	if err := q.validateFold(); err != nil {
+		return err
 	}
 	if q.Bars > 0 && q.Bars < 2 {
 		return errors.New("counts over time need at least 2 intervals")

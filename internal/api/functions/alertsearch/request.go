@@ -30,6 +30,8 @@ type request struct {
 	HasBucket bool           `json:"has_bucket,omitempty"`
 	Bucket    *bucketRequest `json:"bucket,omitempty"`
 
+	Trace *traceRequest `json:"trace,omitempty"` // asks for reply.Traces
+
 	// These don't change the search. They only add to the reply.
 	Sent      time.Time `json:"sent,omitzero"` // by the asking node's clock
 	WantsHeld bool      `json:"wants_held,omitempty"`
@@ -68,7 +70,7 @@ func (r *request) validate() error {
 	for _, values := range r.Wanted.Values {
 		isValid = isValid && len(values) <= maxWanted
 	}
-	if !isValid || !r.Bucket.isValid() {
+	if !isValid || !r.Bucket.isValid() || !r.Trace.isValid() {
 		return errors.New("the request exceeds a limit")
 	}
 	return r.Validate()
@@ -136,6 +138,7 @@ type reply struct {
 
 	Top    []nodeTop  `json:"top"`
 	Groups nodeGroups `json:"groups"`
+	Traces *traces    `json:"traces,omitempty"` // with request.Trace, once Done; Testudo 0.4 sends none
 
 	Problems []string `json:"problems"` // sentences about files that weren't fully searched
 

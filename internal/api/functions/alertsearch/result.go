@@ -38,6 +38,8 @@ type Result struct {
 	Groups     []Group // those that most deserve a look come first
 	MoreGroups bool    // there are more groups than Query.Groups
 
+	Folded *Folded // takes the place of Groups with Query.Fold; nil until Done
+
 	Inbox inbox.Version // zero without Query.State, or if the inbox is unavailable
 
 	Gaps  []Gap    // what is missing from the answer
@@ -172,6 +174,10 @@ type Group struct {
 
 	Rare bool `json:"rare,omitempty"` // the rule has at most 10 of the matches, and under 1 %
 	New  bool `json:"new,omitempty"`  // it began in the period's last week, and had no alert in the 30 days before that week
+
+	// Only with Query.Fold.
+	Cut     int32    `json:"cut,omitempty"` // the number of the cut that holds these alerts, from 1; 0 for the rest of the group
+	Content *content `json:"content,omitempty"`
 
 	// Only with Query.State.
 	Seen     Seen            `json:"seen,omitzero"`

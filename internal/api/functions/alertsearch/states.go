@@ -47,7 +47,7 @@ func (s *scanner) selectState(want inbox.State) error {
 	start := s.position(0)
 	st.alert = inbox.Alert{Node: s.node, File: inbox.FileOf(start.Day, start.Number)}
 	keyOf := s.groupKeys()
-	st.groups = s.groupStates.Append(st.groups[:0], len(s.rows), func(i int) inbox.Key { return inbox.Key(keyOf(s.rows[i])) })
+	st.groups = s.groupStates.Append(st.groups[:0], len(s.rows), func(i int) inbox.Key { return keyOf(s.rows[i]).inInbox() })
 	st.isClosed = slices.Grow(st.isClosed[:0], s.block.Rows())[:s.block.Rows()]
 	clear(st.isClosed)
 	kept := s.rows[:0]
@@ -184,9 +184,14 @@ func (s *Seen) add(other Seen) {
 
 // leaveOut cuts a period out of one node's spans.
 func (s *Seen) leaveOut(node string, p period) {
+	s.leaveOutOf(func(other string) bool { return other == node }, p)
+}
+
+// leaveOutOf cuts a period out of the spans of some nodes.
+func (s *Seen) leaveOutOf(concerns func(node string) bool, p period) {
 	var kept []inbox.Span
 	for _, span := range s.Spans {
-		if span.Node != node || !p.overlaps(period{span.First, span.Last}) {
+		if !concerns(span.Node) || !p.overlaps(period{span.First, span.Last}) {
 			kept = append(kept, span)
 			continue
 		}

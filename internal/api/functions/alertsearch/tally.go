@@ -22,11 +22,19 @@ type tally struct {
 	tops             []*topCounter
 	groups           groupCounter
 	firsts           map[int]time.Time // by rule
+	tracer           *tracer           // nil without request.Trace
 }
 
 func newTally(r *request) *tally {
 	t := &tally{request: r, floor: math.MinInt64, bars: make([]Bar, r.Chart.Count), firsts: map[int]time.Time{}}
 	t.cursor, _ = parseCursor(r.Cursor) // the request is valid
+	if r.Fold != nil {
+		t.groups.isFolding = true
+		t.groups.cuts = indexCuts(r.Fold.Cuts)
+	}
+	if r.Trace != nil {
+		t.tracer = newTracer(r.Trace)
+	}
 	for _, name := range r.Top {
 		t.tops = append(t.tops, newTopCounter(name))
 	}
@@ -54,6 +62,9 @@ func (t *tally) add(s *scanner) (floor int64, err error) {
 		if err := s.selectState(t.State); err != nil {
 			return math.MinInt64, err
 		}
+	}
+	if t.tracer != nil {
+		return math.MinInt64, t.tracer.add(s)
 	}
 	values, err := s.findValues(t.tops)
 	if err != nil {
@@ -148,7 +159,7 @@ func (t *tally) fill(r *reply, w *wanted, past *history) (rows []*Row) {
 		}
 		r.Top = append(r.Top, top.report(t.Values, values))
 	}
-	if t.Groups > 0 {
+	if t.Groups > 0 && t.Fold == nil { // see job.foldGroups
 		r.Groups = t.groups.report(t.request, w.Groups, past)
 	}
 	for i := range r.Rows {

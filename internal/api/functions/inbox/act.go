@@ -120,7 +120,7 @@ func (s *Store) unseal(texts []string) (tickets []ticket, _ error) {
 		if slices.Contains(texts[:i], text) {
 			continue
 		}
-		t, size, err := h.unseal(&u, text)
+		opened, size, err := h.unseal(&u, text)
 		if err != nil {
 			return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("ticket %d: %v", i+1, err))
 		}
@@ -128,7 +128,7 @@ func (s *Store) unseal(texts []string) (tickets []ticket, _ error) {
 		if room < 0 {
 			return nil, errcode.New(errcode.InvalidAct, fmt.Sprintf("the groups are too large together; choose at most %d of them at a time", i))
 		}
-		tickets = append(tickets, t)
+		tickets = append(tickets, opened...)
 	}
 	return tickets, nil
 }

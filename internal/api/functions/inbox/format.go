@@ -41,7 +41,7 @@ type head struct {
 func (a *act) key() string { return fmt.Sprintf("%s%019d", actPrefix, a.Serial) }
 
 // pack returns v as deflated JSON, and the size of the JSON.
-func pack[T head | act | ticket](v *T) (packed []byte, size int) {
+func pack[T head | act | ticket | []ticket](v *T) (packed []byte, size int) {
 	text, _ := json.Marshal(v) // these types can always be encoded
 	var out bytes.Buffer
 	_ = flate.StatelessDeflate(&out, text, true, nil) // a buffer never fails
@@ -51,7 +51,7 @@ func pack[T head | act | ticket](v *T) (packed []byte, size int) {
 // unpacker reverses pack. It reuses its reader, which is larger than most records.
 type unpacker struct{ in io.Reader }
 
-func unpack[T head | act | ticket](u *unpacker, packed []byte, into *T) (size int, err error) {
+func unpack[T head | act | ticket | []ticket](u *unpacker, packed []byte, into *T) (size int, err error) {
 	if old, ok := u.in.(flate.Resetter); !ok {
 		u.in = flate.NewReader(bytes.NewReader(packed))
 	} else if err := old.Reset(bytes.NewReader(packed), nil); err != nil {
@@ -111,23 +111,47 @@ func (h *head) sum(packed []byte) []byte {
 	return mac.Sum(nil)[:sealBytes]
 }
 
-// TicketPrefix begins each ticket. The 1 is the format's version.
-const TicketPrefix = "t1."
+// The prefixes of a ticket for one group, and of a bundle, which is a ticket for several groups. The
+// digit is the format's version.
+const (
+	ticketPrefix = "t1."
+	bundlePrefix = "t2."
+)
 
-func (h *head) seal(t *ticket) string {
-	packed, _ := pack(t)
-	return TicketPrefix + base64.RawURLEncoding.EncodeToString(slices.Concat(h.sum(packed), packed))
+// IsTicket reports whether text begins like a ticket.
+func IsTicket(text string) bool {
+	return strings.HasPrefix(text, ticketPrefix) || strings.HasPrefix(text, bundlePrefix)
 }
 
-func (h *head) unseal(u *unpacker, text string) (t ticket, size int, err error) {
-	sealed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(text, TicketPrefix))
+// seal returns one text that stands for one or more tickets.
+func (h *head) seal(tickets ...ticket) string {
+	var packed []byte
+	prefix := bundlePrefix
+	if len(tickets) == 1 {
+		prefix = ticketPrefix
+		packed, _ = pack(&tickets[0])
+	} else {
+		packed, _ = pack(&tickets)
+	}
+	return prefix + base64.RawURLEncoding.EncodeToString(slices.Concat(h.sum(packed), packed))
+}
+
+// unseal reverses seal. size is that of the tickets' JSON.
+func (h *head) unseal(u *unpacker, text string) (tickets []ticket, size int, err error) {
+	encoded, isBundle := strings.CutPrefix(text, bundlePrefix)
+	sealed, err := base64.RawURLEncoding.DecodeString(strings.TrimPrefix(encoded, ticketPrefix))
 	if err != nil || len(sealed) < sealBytes {
-		return t, 0, errTicket
+		return nil, 0, errTicket
 	}
 	sum, packed := sealed[:sealBytes], sealed[sealBytes:]
 	if !hmac.Equal(sum, h.sum(packed)) {
-		return t, 0, errTicket
+		return nil, 0, errTicket
 	}
-	size, err = unpack(u, packed, &t)
-	return t, size, err
+	if isBundle {
+		size, err = unpack(u, packed, &tickets)
+		return tickets, size, err
+	}
+	tickets = make([]ticket, 1)
+	size, err = unpack(u, packed, &tickets[0])
+	return tickets, size, err
 }

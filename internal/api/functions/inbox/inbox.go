@@ -26,8 +26,16 @@ const (
 // States lists the selections.
 var States = []State{Open, Taken, Closed, All}
 
-// LookBack is how far lists look for taken groups, and for open alerts before their default period.
+// LookBack is the default period of lists of taken groups, and of rows that may be closed.
 const LookBack = "30d"
+
+// DefaultSince returns the start of the default period of the rows in a state. "" means any age.
+func DefaultSince(s State) string {
+	if s == Open || s == Taken {
+		return ""
+	}
+	return LookBack
+}
 
 // Selects reports whether the selection s includes an alert.
 func (s State) Selects(isClosed, isTaken bool) bool {

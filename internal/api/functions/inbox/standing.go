@@ -25,8 +25,16 @@ func (s *Store) status(context.Context, *dapi.Call, struct{}) (Status, error) {
 // maxClockLead is how far a node's clock and date may be ahead of the master's.
 const maxClockLead = 24 * time.Hour
 
+// Listed is a group of a search.
+type Listed struct {
+	Sight
+	// Bundle, unless 0, asks for one ticket for all groups with this number. The first of them gets it.
+	// Testudo 0.4 gives each group its own instead.
+	Bundle int `json:"bundle,omitempty"`
+}
+
 type describeArgs struct {
-	Groups []Sight `json:"groups" required:"true"`
+	Groups []Listed `json:"groups" required:"true"`
 }
 
 // describe returns the standing of each group of a search, or nil for a group that the user may not see.
@@ -43,8 +51,10 @@ func (s *Store) describe(ctx context.Context, c *dapi.Call, args describeArgs) (
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	list := make([]*Standing, len(args.Groups))
+	holders := map[int]*Standing{} // by Listed.Bundle
+	tickets := map[*Standing][]ticket{}
 	for i := range args.Groups {
-		seen := ticket{Sight: args.Groups[i]}
+		seen := ticket{Sight: args.Groups[i].Sight}
 		if !v.sees(&seen.Sight) {
 			continue
 		}
@@ -55,9 +65,17 @@ func (s *Store) describe(ctx context.Context, c *dapi.Call, args describeArgs) (
 		}
 		seen.endBy(time.Now().Add(maxClockLead), s.cfg.HasDay)
 		seen.IsLimited = v != nil && seen.Query != ""
-		if len(seen.Spans) > 0 {
-			list[i].Ticket = s.head.seal(&seen)
+		if len(seen.Spans) == 0 {
+			continue
 		}
+		bundle := args.Groups[i].Bundle
+		if bundle == 0 || holders[bundle] == nil {
+			holders[bundle] = list[i]
+		}
+		tickets[holders[bundle]] = append(tickets[holders[bundle]], seen)
+	}
+	for holder, own := range tickets {
+		holder.Ticket = s.head.seal(own...)
 	}
 	return list, nil
 }

@@ -68,7 +68,7 @@ func sightOf(id agent.ID, days int) Sight {
 }
 
 func (d *desk) look(s Sight) *Standing {
-	list, err := d.describe(d.t.Context(), as("reader"), describeArgs{[]Sight{s}})
+	list, err := d.describe(d.t.Context(), as("reader"), describeArgs{[]Listed{{Sight: s}}})
 	check.Must(d.t, err)
 	return list[0]
 }
@@ -159,7 +159,7 @@ func TestAct_RefusesWholeRequests(t *testing.T) {
 	_, err := d.try(d.with(ofAgent1), Close, "fine", own)
 	check.Must(t, err)
 	d.wantHistory(d.with(ofAgent1), HistoryQuery{}, "limited close fine")
-	list, err := d.describe(t.Context(), d.with(ofAgent1), describeArgs{[]Sight{sightOf(1, 0), sightOf(2, 0)}})
+	list, err := d.describe(t.Context(), d.with(ofAgent1), describeArgs{[]Listed{{Sight: sightOf(1, 0)}, {Sight: sightOf(2, 0)}}})
 	if err != nil || list[0].Notes != 0 || list[1] != nil {
 		t.Errorf("a user of one agent gets %+v, %v", list, err)
 	}
@@ -258,7 +258,8 @@ func TestCopy_FollowsPagesAndEpochs(t *testing.T) {
 func FuzzFormats(f *testing.F) {
 	packed, _ := pack(&act{Action: Close, Groups: []Sight{sightOf(1, 0)}})
 	f.Add(packed)
-	f.Add([]byte((&head{Secret: []byte("other")}).seal(&ticket{})))
+	f.Add([]byte((&head{Secret: []byte("other")}).seal(ticket{})))
+	f.Add([]byte((&head{Secret: []byte("other")}).seal(ticket{}, ticket{})))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		if checkRecord(actPrefix, data) == nil {
 			_, acts := decodeTable(ledger.Records{actPrefix: data})

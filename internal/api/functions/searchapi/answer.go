@@ -26,14 +26,16 @@ type Answer struct {
 	Notes    []string          `json:"notes"`
 	*Search                    // nil for Follow and Get
 
-	Totals          *Totals           `json:"totals,omitempty"`
-	IntervalSeconds int64             `json:"interval_seconds,omitempty"`
-	Intervals       []Interval        `json:"intervals,omitzero"`
-	Fields          []alertsearch.Top `json:"fields,omitzero"`
-	Groups          []Group           `json:"groups,omitzero"`
+	Totals          *Totals              `json:"totals,omitempty"`
+	IntervalSeconds int64                `json:"interval_seconds,omitempty"`
+	Intervals       []Interval           `json:"intervals,omitzero"`
+	Fields          []alertsearch.Top    `json:"fields,omitzero"`
+	Groups          []Group              `json:"groups,omitzero"`
+	Rows            []InboxRow           `json:"rows,omitzero"`
+	Settled         *alertsearch.Settled `json:"settled,omitempty"`
 
 	Cursor string `json:"cursor,omitempty"`
-	More   bool   `json:"more,omitempty"` // there are further groups, or alerts to follow
+	More   bool   `json:"more,omitempty"` // there are further groups or rows, or alerts to follow
 	Items  []Item `json:"items,omitzero"`
 	Item   *Item  `json:"item,omitempty"`
 }
@@ -119,6 +121,9 @@ func (r *Request) answer(found *alertsearch.Result) *Answer {
 	for _, top := range found.Top {
 		top.Values = append([]alertsearch.Value{}, top.Values...)
 		a.Fields = append(a.Fields, top)
+	}
+	if found.Folded != nil {
+		a.setRows(found.Folded)
 	}
 	if r.Operation == Groups {
 		a.Groups = make([]Group, len(found.Groups))

@@ -5,6 +5,7 @@
 package searchapi
 
 import (
+	"cmp"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ const (
 	Counts Operation = "counts"
 	Top    Operation = "top"
 	Groups Operation = "groups"
+	Inbox  Operation = "inbox"
 	Follow Operation = "follow"
 	Get    Operation = "get"
 )
@@ -81,6 +83,12 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 		}
 	case Groups:
 		q.Groups = r.Limit
+	case Inbox:
+		q.Fold = &alertsearch.Fold{Rows: r.Limit}
+		q.State = cmp.Or(r.State, inbox.Open)
+		if r.Query == "" {
+			q.Level = alertsearch.Medium
+		}
 	case Follow:
 		q.Rows = r.Limit
 		return q, q.Validate()
@@ -99,9 +107,13 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	if err != nil {
 		return q, fmt.Errorf("until: %w", err)
 	}
-	if q.Since == "" && until.IsZero() {
+	switch {
+	case q.Since != "":
+	case r.Operation == Inbox && (until.IsZero() || inbox.DefaultSince(q.State) == ""):
+		q.Since = inbox.DefaultSince(q.State)
+	case until.IsZero():
 		q.Since = defaultSince
-	} else if q.Since == "" {
+	default:
 		q.Since = time.UnixMilli(max(until.Add(-defaultPeriod).UnixMilli(), 0)).UTC().Format(time.RFC3339Nano)
 	}
 	if _, _, err := alertquery.Period(q.Since, "", q.Now); err != nil {

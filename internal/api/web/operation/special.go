@@ -21,6 +21,7 @@ var specials = map[string]func(*Runner, context.Context, *request) (*Answer, err
 	"GET /alerts":                              searchAlerts(searchapi.List),
 	"GET /alerts/counts":                       searchAlerts(searchapi.Counts),
 	"GET /alerts/top":                          searchAlerts(searchapi.Top),
+	"GET /alerts/inbox":                        searchAlerts(searchapi.Inbox),
 	"GET /alerts/groups":                       searchAlerts(searchapi.Groups),
 	"GET /alerts/follow":                       searchAlerts(searchapi.Follow),
 	"GET /alerts/{reference}":                  searchAlerts(searchapi.Get),

@@ -44,7 +44,7 @@ inbox?.addEventListener('submit', (event) => {
   const row = (event.submitter.name === 'only' ? event.submitter : ticked()[0])?.closest('tr');
   if (tickAll && !row) {
     event.preventDefault();
-    document.querySelector('#ticked').textContent = 'Tick a group first.';
+    document.querySelector('#ticked').textContent = 'Tick a row first.';
   } else if (event.submitter === buttonFor('note') && !inbox.elements.text.value.trim()) {
     event.preventDefault();
     inbox.elements.text.focus();

@@ -1,0 +1,401 @@
+package alertsearch
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"time"
+
+	"testudo/internal/api/functions/inbox"
+	"testudo/internal/installation/agent"
+)
+
+// This file folds groups into the rows of the inbox (docs/reference/inbox.md#rows).
+
+// RowKind says what the alerts of an InboxRow have in common.
+type RowKind string
+
+// The kinds of rows.
+const (
+	IncidentRow RowKind = "incident" // they are linked to a high alert
+	RuleRow     RowKind = "rule"     // they have one rule
+	TopicRow    RowKind = "topic"    // their rules are of one family, such as password guessing; none is high
+)
+
+// InboxRow is something that has happened: an incident, or a rule on all its hosts.
+type InboxRow struct {
+	Key   string // names the row within its list, such as "rule-550"; has only letters, digits and hyphens
+	Kind  RowKind
+	Level int // the highest
+	Title string
+	Count int
+
+	IsGroup bool // the row holds exactly one whole group
+
+	First, Last time.Time
+	Lead        Row // the latest alert of a rule, or the alert after which an incident is named
+
+	Rules     []int
+	Hosts     []string // an incident's in the order of its steps; otherwise those with the most alerts first
+	Addresses []string // those of the high alerts
+	Accounts  []string // without built-in ones such as root
+
+	Steps   []Step    // an incident's in the order of time; otherwise the newest first
+	Outlier []Outlier // the most striking first
+	Unread  int       // how many alerts weren't compared, so that Outlier may lack their values
+
+	// Standing sums up the groups, and has no ticket. It is nil if the master hasn't supplied it.
+	Standing *inbox.Standing
+	Taken    int      // how many of the Steps somebody has taken
+	Tickets  []string // together they stand for exactly the counted alerts
+
+	pieces []*piece // one for each of Steps
+}
+
+// Step holds the alerts of one rule on one host within an InboxRow.
+type Step struct {
+	Rule  int
+	Agent agent.ID
+	Host  string
+	Level int
+	Title string
+	Count int
+
+	First, Last time.Time
+	Latest      Row // its description and hint are empty if its line wasn't read
+}
+
+// Outlier is a value that only one of a row's hosts has, such as a file that has changed only there.
+type Outlier struct {
+	Value string `json:"value"`
+	Host  string `json:"host"`
+}
+
+// IsHigh reports whether the row has a high alert.
+func (r *InboxRow) IsHigh() bool { return r.Level >= High }
+
+// OutsideAddresses returns the public ones among r.Addresses.
+func (r *InboxRow) OutsideAddresses() []string {
+	return slices.DeleteFunc(slices.Clone(r.Addresses), func(text string) bool {
+		address, err := netip.ParseAddr(text)
+		return err != nil || !address.IsGlobalUnicast() || address.IsPrivate()
+	})
+}
+
+// Digest returns a checksum that changes when the row gets or loses an alert.
+func (r *InboxRow) Digest() uint32 {
+	var sum uint32
+	for _, p := range r.pieces {
+		sum += crc32.ChecksumIEEE(fmt.Append(nil, p.key().inInbox(), p.listed, p.First.UnixMilli(), p.Last.UnixMilli()))
+	}
+	return sum
+}
+
+// piece is a group, or the part of one that is in a row. Its Content isn't nil.
+type piece struct {
+	Group
+	listed int // Count without the settled alerts
+	title  string
+}
+
+func (p *piece) hostName() string { return cmp.Or(p.Latest.AgentName, p.Host, p.Agent.String()) }
+
+// pieceOf copies a group, which other requests may share.
+func pieceOf(g *Group) *piece {
+	p := &piece{Group: *g, listed: g.Count}
+	if p.Content == nil { // it is from the indexer or from Testudo 0.4
+		p.Content = new(content)
+		if g.Latest.Description != "" {
+			p.Content.Texts = map[string]int{g.Latest.Description: 1}
+		}
+		if g.Latest.Description != "" && g.Caption.Description == g.Latest.Description {
+			p.Content.Texts[g.Latest.Description] = g.Count
+		}
+	}
+	return p
+}
+
+// joined merges the pieces of the same group.
+func joined(pieces []*piece) (out []*piece) {
+	byGroup := map[inbox.Key]*piece{}
+	for _, p := range pieces {
+		sum := byGroup[p.key().inInbox()]
+		if sum == nil {
+			byGroup[p.key().inInbox()] = p
+			out = append(out, p)
+			continue
+		}
+		uncovered := sum.Seen.uncovered + p.Seen.uncovered
+		sum.add(&p.Group)
+		sum.Seen.uncovered = uncovered
+		sum.listed += p.listed
+	}
+	return out
+}
+
+// folder holds what is known about all pieces of a list.
+type folder struct {
+	hosts map[int]int             // the number of hosts of each rule
+	texts map[int]map[string]bool // the descriptions of each rule
+}
+
+func newFolder(pieces []*piece) *folder {
+	f := &folder{hosts: map[int]int{}, texts: map[int]map[string]bool{}}
+	isCounted := map[inbox.Key]bool{}
+	for _, p := range pieces {
+		if key := p.key().inInbox(); !isCounted[key] {
+			isCounted[key] = true
+			f.hosts[p.Rule]++
+		}
+		if f.texts[p.Rule] == nil {
+			f.texts[p.Rule] = map[string]bool{}
+		}
+		for text := range p.Content.Texts {
+			f.texts[p.Rule][text] = true
+		}
+	}
+	return f
+}
+
+// isRoutine reports whether a piece is of a kind that the list has everywhere.
+func (f *folder) isRoutine(p *piece) bool {
+	return f.hosts[p.Rule] > fewHosts || p.Level < High && p.Content.Topic != otherTopic
+}
+
+// foldRows turns the groups of a search into rows. cuts are those of the search.
+func foldRows(groups []Group, cuts []cut, fold Fold, omitsSettled bool) *Folded {
+	out := new(Folded)
+	pieces := make([]*piece, len(groups))
+	for i := range groups {
+		pieces[i] = pieceOf(&groups[i])
+	}
+	slices.SortFunc(pieces, func(a, b *piece) int { return compareKeys(a.key(), b.key()) })
+	if omitsSettled {
+		pieces, out.Settled = settle(pieces)
+	}
+	f := newFolder(pieces)
+	incidents, rest := f.incidentsIn(pieces, cuts)
+	var rows []InboxRow
+	for _, steps := range incidents {
+		rows = append(rows, f.incidentRow(steps))
+	}
+	rows = append(rows, f.ruleRows(rest)...)
+	f.sort(rows)
+	markWholeGroups(rows)
+	out.Total = len(rows)
+	for i := range rows {
+		switch row := &rows[i]; {
+		case row.Level < fold.Level:
+		case row.IsHigh() || len(out.Rows) < fold.Rows:
+			out.Rows = append(out.Rows, *row)
+		default:
+			out.More = true
+		}
+		out.High += when(rows[i].IsHigh(), 1)
+		out.Alerts += rows[i].Count
+	}
+	return out
+}
+
+func markWholeGroups(rows []InboxRow) {
+	places := map[inbox.Key]int{}
+	for i := range rows {
+		for _, p := range rows[i].pieces {
+			places[p.key().inInbox()]++
+		}
+	}
+	for i := range rows {
+		p := rows[i].pieces[0]
+		rows[i].IsGroup = len(rows[i].pieces) == 1 && places[p.key().inInbox()] == 1 && p.listed == p.Count
+	}
+}
+
+// minRepeats is the number of like incidents from which they become one row of their rule.
+const minRepeats = 3
+
+// incidentsIn returns the pieces of each incident, and the other pieces.
+func (f *folder) incidentsIn(pieces []*piece, cuts []cut) (incidents [][]*piece, rest []*piece) {
+	candidates := map[int][]*piece{}
+	for _, p := range pieces {
+		if p.Cut < 1 || int(p.Cut) > len(cuts) {
+			rest = append(rest, p)
+			continue
+		}
+		number := cuts[p.Cut-1].Incident
+		candidates[number] = append(candidates[number], p)
+	}
+	repeats := map[int]int{}
+	for _, steps := range candidates {
+		repeats[f.soleRule(steps)]++
+	}
+	for _, number := range slices.Sorted(maps.Keys(candidates)) {
+		steps := candidates[number]
+		sole := f.soleRule(steps)
+		isRepeated := sole != 0 && repeats[sole] >= minRepeats
+		hasHigh := slices.ContainsFunc(steps, func(p *piece) bool { return p.Level >= High })
+		if !hasHigh || isRepeated || len(rulesOf(steps)) == 1 {
+			rest = append(rest, steps...)
+		} else {
+			incidents = append(incidents, joined(steps))
+		}
+	}
+	return incidents, joined(rest)
+}
+
+// soleRule returns the rule of the high pieces if they have only one, and all others are routine. Otherwise
+// it returns 0. A login after guessing is never routine.
+func (f *folder) soleRule(steps []*piece) (rule int) {
+	for _, p := range steps {
+		switch {
+		case p.Level < High && f.isRoutine(p):
+		case p.Level < High, p.Content.IsLogin, rule != 0 && rule != p.Rule:
+			return 0
+		default:
+			rule = p.Rule
+		}
+	}
+	return rule
+}
+
+func rulesOf(pieces []*piece) (rules []int) {
+	for _, p := range pieces {
+		rules = append(rules, p.Rule)
+	}
+	slices.Sort(rules)
+	return slices.Compact(rules)
+}
+
+// newRow returns a row with what follows from its pieces, which are in the order of its steps.
+func (f *folder) newRow(kind RowKind, pieces []*piece) InboxRow {
+	r := InboxRow{Kind: kind, pieces: pieces, Rules: rulesOf(pieces), First: pieces[0].First, Lead: pieces[0].Latest}
+	alerts := map[string]int{}
+	var parties content
+	for _, p := range pieces {
+		p.title = f.titleOf(p)
+		r.Steps = append(r.Steps, Step{p.Rule, p.Agent, p.hostName(), p.Level, p.title, p.listed, p.First, p.Last, p.Latest})
+		r.Level = max(r.Level, p.Level)
+		r.Count += p.listed
+		r.First = slices.MinFunc([]time.Time{r.First, p.First}, time.Time.Compare)
+		r.Last = slices.MaxFunc([]time.Time{r.Last, p.Last}, time.Time.Compare)
+		if alerts[p.hostName()] == 0 {
+			r.Hosts = append(r.Hosts, p.hostName())
+		}
+		alerts[p.hostName()] += p.listed
+		if p.Level >= High {
+			parties.addParties(p.Content.Parties)
+		}
+	}
+	for _, p := range pieces {
+		if kind == IncidentRow && !p.Content.Topic.isNoise() { // bots on the same host name other parties
+			parties.addParties(slices.DeleteFunc(slices.Clone(p.Content.Parties), func(p party) bool { return !p.IsAccount }))
+		}
+	}
+	for _, p := range parties.Parties {
+		if p.IsAccount {
+			r.Accounts = append(r.Accounts, p.Name)
+		} else {
+			r.Addresses = append(r.Addresses, p.Name)
+		}
+	}
+	if kind != IncidentRow {
+		slices.SortStableFunc(r.Hosts, func(a, b string) int { return alerts[b] - alerts[a] })
+	}
+	return r
+}
+
+func (f *folder) incidentRow(steps []*piece) InboxRow {
+	slices.SortStableFunc(steps, func(a, b *piece) int {
+		return cmp.Or(a.First.Compare(b.First), a.Level-b.Level)
+	})
+	r := f.newRow(IncidentRow, steps)
+	merit := func(p *piece) int {
+		return when(p.Level >= High, 8) + when(f.hosts[p.Rule] <= fewHosts, 2) + when(p.Content.IsLogin, 4) + when(p.Content.IsAttack, 1)
+	}
+	lead := slices.MaxFunc(steps, func(a, b *piece) int { return merit(a) - merit(b) })
+	r.Lead = lead.Latest
+	r.Title = headline(steps, lead)
+	r.Key = fmt.Sprintf("incident-%08x", crc32.ChecksumIEEE(fmt.Append(nil, lead.key().inInbox(), lead.First.UnixMilli())))
+	return r
+}
+
+// ruleRows returns a row for each rule, or for each topic that has several rules.
+func (f *folder) ruleRows(pieces []*piece) (rows []InboxRow) {
+	byRule := map[int][]*piece{}
+	for _, p := range pieces {
+		byRule[p.Rule] = append(byRule[p.Rule], p)
+	}
+	byKey := map[string][]*piece{}
+	for _, rule := range slices.Sorted(maps.Keys(byRule)) {
+		own := byRule[rule]
+		key := "rule-" + strconv.Itoa(rule)
+		topic := topicIn(own)
+		if topicTitles[topic] != "" && !slices.ContainsFunc(own, func(p *piece) bool { return p.Level >= High }) {
+			key = "topic-" + string(topic)
+		}
+		byKey[key] = append(byKey[key], own...)
+	}
+	for key, own := range byKey {
+		slices.SortStableFunc(own, func(a, b *piece) int { return b.Last.Compare(a.Last) })
+		r := f.newRow(RuleRow, own)
+		r.Key = key
+		if len(r.Rules) > 1 {
+			r.Kind = TopicRow
+			r.Title = topicTitles[topicIn(own)]
+		} else {
+			r.Key = "rule-" + strconv.Itoa(r.Rules[0])
+			r.Title = f.titleOf(own...)
+		}
+		r.Outlier, r.Unread = outliersIn(own)
+		rows = append(rows, r)
+	}
+	return rows
+}
+
+// topicIn returns the topic of pieces that share one. A piece without content doesn't know it.
+func topicIn(pieces []*piece) topic {
+	for _, p := range pieces {
+		if p.Content.Topic != otherTopic {
+			return p.Content.Topic
+		}
+	}
+	return otherTopic
+}
+
+// sort puts the incidents with the most signs of an attack first, then the other high rows, and then the
+// rows that stand out.
+func (f *folder) sort(rows []InboxRow) {
+	scores := map[string]int{}
+	for i := range rows {
+		r := &rows[i]
+		isRoutine := !slices.ContainsFunc(r.pieces, func(p *piece) bool { return !f.isRoutine(p) })
+		isNoise := r.Kind != IncidentRow && topicIn(r.pieces).isNoise()
+		score := min(r.Level, 31) + when(!isNoise, 1<<5) + when(len(r.Outlier) > 0, 1<<6) + when(!isRoutine, 1<<7) + when(r.IsHigh(), 1<<8)
+		if r.Kind == IncidentRow {
+			score += (1 + f.gravity(r)) << 9
+		}
+		scores[r.Key] = score
+	}
+	slices.SortFunc(rows, func(a, b InboxRow) int {
+		return cmp.Or(scores[b.Key]-scores[a.Key], b.Last.Compare(a.Last), cmp.Compare(a.Key, b.Key))
+	})
+}
+
+// gravity weighs the different rules of an incident. Routine ones add little.
+func (f *folder) gravity(r *InboxRow) (sum int) {
+	weights := map[int]int{}
+	for _, p := range r.pieces {
+		weight := when(!f.isRoutine(p), 1)
+		if p.Level >= High {
+			weight += 1 + when(p.Content.IsAttack, 2) + when(p.Content.IsLogin, 3)
+		}
+		weights[p.Rule] = max(weights[p.Rule], weight)
+	}
+	for _, weight := range weights {
+		sum += weight
+	}
+	return sum + when(len(r.Hosts) > 1, 2)
+}

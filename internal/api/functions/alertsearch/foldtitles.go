@@ -1,0 +1,196 @@
+package alertsearch
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"testudo/internal/platform/sorted"
+)
+
+// This file words the rows of the inbox. Unlike a group's title, a row's never has a bare "…".
+
+// topicTitles has the topics whose rules share a row.
+var topicTitles = map[topic]string{
+	guessingTopic: "Password guessing",
+	probingTopic:  "Scans and attempted attacks on web servers and ports",
+	packagesTopic: "Software was installed, updated or removed",
+}
+
+// MaxOutliers bounds InboxRow.Outlier.
+const MaxOutliers = 200
+
+// wording holds the descriptions of one rule: the words at their start and end that all share, and the
+// values between them.
+type wording struct {
+	start, end string
+	values     map[string]string // by description
+}
+
+func wordingOf(texts []string) wording {
+	words := make([][]string, len(texts))
+	hasStop := !slices.ContainsFunc(texts, func(text string) bool { return !strings.HasSuffix(text, ".") })
+	for i, text := range texts {
+		if hasStop {
+			text = strings.TrimSuffix(text, ".")
+		}
+		words[i] = wordsOf(text)
+	}
+	shortest := slices.MinFunc(words, func(a, b []string) int { return len(a) - len(b) })
+	allHave := func(word func([]string) string) bool {
+		return !slices.ContainsFunc(words, func(w []string) bool { return word(w) != word(shortest) })
+	}
+	head, tail := 0, 0
+	for head+1 < len(shortest) && allHave(func(w []string) string { return w[head] }) {
+		head++
+	}
+	for head+tail+1 < len(shortest) && allHave(func(w []string) string { return w[len(w)-1-tail] }) {
+		tail++
+	}
+	w := wording{values: map[string]string{}}
+	for _, word := range shortest[:head] {
+		w.start += word + " "
+	}
+	for _, word := range shortest[len(shortest)-tail:] {
+		w.end += " " + word
+	}
+	if hasStop {
+		w.end += "."
+	}
+	for i, text := range texts {
+		w.values[text] = strings.Join(words[i][head:len(words[i])-tail], " ")
+	}
+	return w
+}
+
+// unread returns the number of the piece's alerts whose descriptions are unknown.
+func (p *piece) unread() int {
+	n := p.listed
+	for _, alerts := range p.Content.Texts {
+		n -= alerts
+	}
+	return when(!p.Content.IsFixed, max(n, 0))
+}
+
+// titleOf returns the title of some pieces of one rule. It names the most frequent value, and counts
+// the others: "The file /usr/bin/curl (and 11 others) was modified."
+func (f *folder) titleOf(pieces ...*piece) string {
+	alerts := map[string]int{}
+	unread := 0
+	for _, p := range pieces {
+		for text, n := range p.Content.Texts {
+			alerts[text] += n
+		}
+		unread += p.unread()
+	}
+	texts := sorted.Keys(alerts)
+	slices.SortStableFunc(texts, func(a, b string) int { return alerts[b] - alerts[a] })
+	switch ofRule := f.texts[pieces[0].Rule]; {
+	case len(texts) == 0 && pieces[0].Content.IsFixed && len(ofRule) == 1:
+		return sorted.Keys(ofRule)[0]
+	case len(texts) == 0:
+		return "Rule " + strconv.Itoa(pieces[0].Rule)
+	case len(texts) == 1 && unread == 0:
+		return texts[0]
+	case len(texts) == 1:
+		return texts[0] + " (Others may differ.)"
+	}
+	w := wordingOf(texts)
+	first, second := w.values[texts[0]], w.values[texts[1]]
+	others := strconv.Itoa(len(texts)-1) + " others"
+	switch {
+	case len(texts) == 2 && unread == 0 && w.start+strings.TrimSuffix(w.end, ".") != "":
+		others = second
+	case len(texts) == 2 && unread == 0:
+		return texts[0] + " · " + texts[1]
+	case len(texts) == 2:
+		others = "others"
+	case unread > 0:
+		others = "at least " + others
+	}
+	return w.start + first + " (and " + others + ")" + w.end
+}
+
+// outliersIn returns the values that only one host of a row has, and the number of alerts that weren't
+// compared. Bots come from ever new addresses, so their rows have none.
+func outliersIn(pieces []*piece) (outliers []Outlier, unread int) {
+	isOneHost := !slices.ContainsFunc(pieces, func(p *piece) bool { return p.key().host() != pieces[0].key().host() })
+	if isOneHost || topicIn(pieces).isNoise() {
+		return nil, 0
+	}
+	type text struct {
+		rule        int
+		description string
+	}
+	hosts := map[text]int{}
+	ofRule := map[int][]string{}
+	for _, p := range pieces {
+		unread += p.unread()
+		for description := range p.Content.Texts {
+			hosts[text{p.Rule, description}]++
+			if hosts[text{p.Rule, description}] == 1 {
+				ofRule[p.Rule] = append(ofRule[p.Rule], description)
+			}
+		}
+	}
+	wordings := map[int]wording{}
+	for rule, descriptions := range ofRule {
+		if len(ofRule) == 1 && len(descriptions) > 1 { // in the row of a topic, the title doesn't say what a value is
+			wordings[rule] = wordingOf(descriptions)
+		}
+	}
+	perHost := map[string]int{}
+	for _, p := range pieces {
+		for _, description := range slices.Sorted(maps.Keys(p.Content.Texts)) {
+			if hosts[text{p.Rule, description}] == 1 {
+				outliers = append(outliers, Outlier{cmp.Or(wordings[p.Rule].values[description], description), p.hostName()})
+				perHost[p.hostName()]++
+			}
+		}
+	}
+	slices.SortStableFunc(outliers, func(a, b Outlier) int {
+		return cmp.Or(when(isSensitive(b.Value), 1)-when(isSensitive(a.Value), 1), perHost[a.Host]-perHost[b.Host])
+	})
+	return outliers[:min(len(outliers), MaxOutliers)], unread
+}
+
+// sensitiveNames are parts of the paths that give somebody access to a host, or start programs on it.
+var sensitiveNames = []string{"passwd", "shadow", "sudoers", "ssh", "cron", "pam.d", "ld.so.preload", "startup"}
+
+func isSensitive(value string) bool {
+	value = strings.ToLower(value)
+	return slices.ContainsFunc(sensitiveNames, func(name string) bool { return strings.Contains(value, name) })
+}
+
+// headline returns the title of an incident, which is named after one of its steps.
+func headline(steps []*piece, lead *piece) string {
+	var hosts []string
+	attacks := map[int]bool{}
+	for _, p := range steps {
+		isAttempt := p.Level < High && p.Content.Topic.isNoise() // nobody got in there
+		if !isAttempt && !slices.Contains(hosts, p.hostName()) {
+			hosts = append(hosts, p.hostName())
+		}
+		if p.Level >= High && p.Content.IsAttack {
+			attacks[p.Rule] = true
+		}
+	}
+	what := "Trouble"
+	switch {
+	case lead.Content.IsLogin || len(attacks) > 1:
+		what = "Possible break-in"
+	case len(attacks) == 1:
+		what = "Possible attack"
+	}
+	where := hosts[len(hosts)-1]
+	if len(hosts) > 1 {
+		where = strings.Join(hosts[:len(hosts)-1], ", ") + " and " + where
+	}
+	if len(hosts) > 3 {
+		where = fmt.Sprintf("%s and %d other hosts", strings.Join(hosts[:2], ", "), len(hosts)-2)
+	}
+	return what + " on " + where + ": " + lead.title
+}

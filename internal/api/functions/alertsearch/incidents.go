@@ -1,0 +1,262 @@
+package alertsearch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"testudo/internal/installation/agent"
+)
+
+// This file decides which alerts belong to an incident (docs/reference/inbox.md#incidents). It gets
+// the nodes' traces, and returns cuts.
+
+const (
+	// linkTime is how far an alert may be from the high alert with which it shares something.
+	linkTime = int64(time.Hour / time.Millisecond)
+	// rarityTime is how far before and after a high alert its rule and its parties are judged.
+	rarityTime = 12 * linkTime
+
+	// A rule or a party on more than fewHosts hosts is widespread.
+	fewHosts = 5
+	// A party that several hosts each see in more than fewHours different hours is steady, like a proxy.
+	fewHours = 3
+
+	maxIncidents = 100
+	maxCuts      = 4000
+)
+
+// hostKey identifies an agent, or a device without one.
+type hostKey struct {
+	agent agent.ID
+	name  string // see Group.Host
+}
+
+func (k groupKey) host() hostKey { return hostKey{k.Agent, k.Host} }
+
+// cut selects the alerts of a host in a period, which belong to an incident. A ticket can describe
+// such a part of a group, and also the rest. Where cuts overlap, the first one counts.
+type cut struct {
+	Group    groupKey `json:"group"` // its Rule is 0 for all rules
+	When     period   `json:"when"`
+	Incident int      `json:"incident"`
+}
+
+// concerns reports whether c applies to a rule on its host.
+func (c *cut) concerns(rule int32) bool {
+	return (c.Group.Rule == 0 || c.Group.Rule == rule) && !isHealthRule(int(rule)) && !isFirstScanRule(int(rule))
+}
+
+// cutIndex holds the cuts of each host, in their order. Group.Cut has each one's number.
+type cutIndex map[hostKey][]cut
+
+func indexCuts(cuts []cut) cutIndex {
+	index := cutIndex{}
+	for i, c := range cuts {
+		c.Group.Cut = int32(i + 1)
+		index[c.Group.host()] = append(index[c.Group.host()], c)
+	}
+	return index
+}
+
+// find returns the number of the cut that holds an alert, or 0.
+func (x cutIndex) find(key groupKey, ms int64) int32 {
+	if len(x) == 0 {
+		return 0
+	}
+	cuts := x[key.host()]
+	for i := range cuts {
+		if c := &cuts[i]; c.When.First <= ms && ms <= c.When.Last && c.concerns(key.Rule) {
+			return c.Group.Cut
+		}
+	}
+	return 0
+}
+
+// exclude removes the periods that other cuts have taken from the spans of a part of a group.
+func (x cutIndex) exclude(key groupKey, seen *Seen) {
+	for _, c := range x[key.host()] {
+		if c.Group.Cut == key.Cut {
+			return
+		}
+		if c.concerns(key.Rule) {
+			seen.leaveOutOf(func(string) bool { return true }, c.When)
+		}
+	}
+}
+
+func (p period) widened(by int64) period { return period{p.First - by, p.Last + by} }
+
+// burst holds the high alerts of one host that are at most linkTime apart.
+type burst struct {
+	host    hostKey
+	when    period
+	rules   map[int32]bool
+	parties map[party]period // when the high alerts name each
+
+	links  []trace // alerts with one of its rare parties, clipped to linkTime
+	parent *burst  // in the same incident; nil for one of its bursts
+}
+
+func (b *burst) root() *burst {
+	for b.parent != nil {
+		b = b.parent
+	}
+	return b
+}
+
+// burstsOf returns the bursts in the traces of high alerts, those with the most rules and then the newest
+// first. It leaves out the alerts of a rule while that is widespread.
+func burstsOf(high []trace) (bursts []*burst) {
+	slices.SortFunc(high, compareTraces)
+	byRule := map[int32][]trace{}
+	for _, t := range high {
+		byRule[t.Group.Rule] = append(byRule[t.Group.Rule], t)
+	}
+	latest := map[hostKey]*burst{}
+	for _, t := range high {
+		if isWidespread(around(byRule[t.Group.Rule], t.When.widened(rarityTime))) {
+			continue
+		}
+		b := latest[t.Group.host()]
+		if b == nil || t.When.First > b.when.Last+linkTime {
+			b = &burst{host: t.Group.host(), when: t.When, rules: map[int32]bool{}, parties: map[party]period{}}
+			latest[b.host] = b
+			bursts = append(bursts, b)
+		}
+		b.when = b.when.join(t.When)
+		b.rules[t.Group.Rule] = true
+		if t.Party != (party{}) {
+			b.parties[t.Party] = cmp.Or(b.parties[t.Party], t.When).join(t.When)
+		}
+	}
+	slices.SortStableFunc(bursts, func(a, b *burst) int {
+		return cmp.Or(len(b.rules)-len(a.rules), cmp.Compare(b.when.Last, a.when.Last))
+	})
+	return bursts
+}
+
+// around returns the sorted traces that begin in a period, or up to one slot before it.
+func around(sorted []trace, p period) []trace {
+	byStart := func(t trace, ms int64) int { return cmp.Compare(t.When.First, ms) }
+	first, _ := slices.BinarySearchFunc(sorted, p.First-traceSlot, byStart)
+	end, _ := slices.BinarySearchFunc(sorted, p.Last+1, byStart)
+	return sorted[first:end]
+}
+
+func isWidespread(traces []trace) bool {
+	hosts := make([]hostKey, 0, fewHosts)
+	for i := range traces {
+		host := traces[i].Group.host()
+		if slices.Contains(hosts, host) {
+			continue
+		}
+		if len(hosts) == fewHosts {
+			return true
+		}
+		hosts = append(hosts, host)
+	}
+	return false
+}
+
+func isSteady(sorted []trace) bool {
+	lastHour, hours := map[hostKey]int64{}, map[hostKey]int{}
+	steadyHosts := 0
+	for i := range sorted {
+		host, hour := sorted[i].Group.host(), sorted[i].When.First/linkTime
+		if lastHour[host] == hour {
+			continue
+		}
+		lastHour[host] = hour
+		hours[host]++
+		if hours[host] == fewHours+1 {
+			steadyHosts++
+		}
+	}
+	return steadyHosts > 1
+}
+
+// partyRequest asks for the alerts that name the parties of some bursts.
+func partyRequest(bursts []*burst) *traceRequest {
+	r := new(traceRequest)
+	for _, b := range bursts {
+		for _, p := range slices.SortedFunc(maps.Keys(b.parties), compareParties) {
+			if len(r.Parties) < maxTracedParties && !slices.Contains(r.Parties, p) {
+				r.Parties = append(r.Parties, p)
+			}
+		}
+		if len(b.parties) > 0 {
+			r.Windows = append(r.Windows, b.when.widened(rarityTime))
+		}
+	}
+	return r
+}
+
+// link gives each burst the alerts with its rare parties, and joins the bursts that these connect.
+func link(bursts []*burst, named traces) {
+	slices.SortFunc(named.List, compareTraces)
+	all, notable := map[party][]trace{}, map[party][]trace{}
+	for _, t := range named.List {
+		all[t.Party] = append(all[t.Party], t)
+		if !t.IsLow {
+			notable[t.Party] = append(notable[t.Party], t)
+		}
+	}
+	for _, b := range bursts {
+		for _, p := range slices.SortedFunc(maps.Keys(b.parties), compareParties) {
+			judged := b.parties[p].widened(rarityTime)
+			isRare := func(traces []trace) bool {
+				return !isWidespread(around(traces, judged)) && !isSteady(around(traces, judged))
+			}
+			switch {
+			case slices.Contains(named.Crowded, subject{Party: p}) || !isRare(notable[p]):
+			case slices.Contains(named.Crowded, subject{Party: p, IsLow: true}) || !isRare(all[p]):
+				b.addLinks(notable[p], b.parties[p]) // its ordinary logins say nothing
+			default:
+				b.addLinks(all[p], b.parties[p])
+			}
+		}
+	}
+	for _, b := range bursts {
+		for _, other := range bursts {
+			reaches := func(t trace) bool {
+				return t.Group.host() == other.host && t.When.overlaps(other.when.widened(linkTime))
+			}
+			if b.root() != other.root() && slices.ContainsFunc(b.links, reaches) {
+				other.root().parent = b.root()
+			}
+		}
+	}
+}
+
+func (b *burst) addLinks(sorted []trace, named period) {
+	window := named.widened(linkTime)
+	for _, t := range around(sorted, window) {
+		if t.When.overlaps(window) {
+			t.When = period{max(t.When.First, window.First), min(t.When.Last, window.Last)}
+			b.links = append(b.links, t)
+		}
+	}
+}
+
+// cutsOf returns the cuts of linked bursts. Those of whole hosts come first, so that a link can't take
+// an alert from the incident on its own host.
+func cutsOf(bursts []*burst) (cuts []cut) {
+	incidents := map[*burst]int{}
+	for _, b := range bursts {
+		if incidents[b.root()] == 0 {
+			incidents[b.root()] = len(incidents) + 1
+		}
+		whole := groupKey{Agent: b.host.agent, Host: b.host.name}
+		cuts = append(cuts, cut{whole, b.when.widened(linkTime), incidents[b.root()]})
+	}
+	for _, b := range bursts {
+		for _, t := range b.links {
+			if t.Group.host() != b.host && !t.IsLow && len(cuts) < maxCuts {
+				cuts = append(cuts, cut{t.Group, t.When, incidents[b.root()]})
+			}
+		}
+	}
+	return cuts
+}

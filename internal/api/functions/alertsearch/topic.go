@@ -1,0 +1,155 @@
+package alertsearch
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/alerts/alertquery"
+)
+
+// This file says what an alert is about, from its rule's tags and its indexed values.
+
+// topic is a family of rules. The rules' groups define it, so it also holds for Wazuh's and your own rules.
+type topic string
+
+const (
+	otherTopic      topic = ""
+	healthTopic     topic = "health" // the cluster's own problems
+	vulnerableTopic topic = "vulnerable"
+	guessingTopic   topic = "guessing"
+	probingTopic    topic = "probing"
+	packagesTopic   topic = "packages"
+)
+
+// isNoise reports whether bots cause most alerts of the topic.
+func (t topic) isNoise() bool { return t == guessingTopic || t == probingTopic }
+
+// tags holds a rule's groups and techniques.
+type tags struct{ groups, techniques []string }
+
+func tagsOf(values []alertquery.Value) (t tags) {
+	for _, v := range values {
+		switch v.Field.Path() {
+		case "rule.groups":
+			t.groups = append(t.groups, string(v.Text))
+		case "rule.mitre.id":
+			t.techniques = append(t.techniques, string(v.Text))
+		}
+	}
+	return t
+}
+
+func (t tags) hasGroup(names ...string) bool {
+	return slices.ContainsFunc(t.groups, func(group string) bool { return slices.Contains(names, group) })
+}
+
+func (t tags) hasTechnique(id string) bool {
+	return slices.ContainsFunc(t.techniques, func(technique string) bool { return strings.HasPrefix(technique, id) })
+}
+
+func (t tags) topic() topic {
+	switch {
+	case t.hasGroup("cluster_health"):
+		return healthTopic
+	case t.hasGroup("vulnerability-detector"):
+		return vulnerableTopic
+	case t.hasGroup("authentication_failures"):
+		return guessingTopic
+	case t.hasGroup("web_scan", "multiple_drops", "modsecurity"), t.hasGroup("web") && t.hasGroup("attack", "invalid_request"):
+		return probingTopic
+	case t.hasGroup("dpkg", "yum") && t.hasGroup("config_changed"):
+		return packagesTopic
+	}
+	return otherTopic
+}
+
+// validAccounts is the technique of a login with stolen or guessed credentials.
+const validAccounts = "T1078"
+
+// party is an address or an account that an alert names.
+type party struct {
+	Name      string `json:"name"`
+	IsAccount bool   `json:"account,omitempty"`
+}
+
+// maxPartyName bounds an account's name, in bytes. Longer texts are no names.
+const maxPartyName = 128
+
+// builtInAccounts exist on every host, so they say nothing about who acted.
+var builtInAccounts = []string{
+	"root", "admin", "administrator", "system", "local service", "network service", "anonymous logon",
+	"nobody", "daemon", "www-data", "apache", "nginx",
+}
+
+// appendParties appends the addresses and accounts among some values, unless list has them. It omits
+// those that every host has.
+func appendParties(list []party, values []alertquery.Value) []party {
+	for i := range values {
+		p, ok := partyOf(&values[i])
+		if ok && !slices.Contains(list, p) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+func partyOf(v *alertquery.Value) (party, bool) {
+	switch {
+	case v.IsBelow:
+	case v.Field.Column() == alertquery.Addresses:
+		address, err := netip.ParseAddr(string(v.Text))
+		address = address.Unmap().WithZone("")
+		return party{Name: address.String()}, err == nil && !address.IsLoopback() && !address.IsUnspecified()
+	case v.Field.Column() == alertquery.Accounts:
+		name := string(v.AppendAccount(nil))
+		isBuiltIn := slices.Contains(builtInAccounts, name) || strings.HasSuffix(name, "$") // a Windows machine
+		return party{Name: name, IsAccount: true}, name != "" && len(name) <= maxPartyName && !isBuiltIn
+	}
+	return party{}, false
+}
+
+// valuesIn returns the values of a line that an index would hold.
+func valuesIn(line []byte) (values []alertquery.Value) {
+	new(alertquery.Walker).Walk(line, func(path, text []byte) bool {
+		if v, ok := alertquery.ValueAt(path, text); ok {
+			v.Text = slices.Clone(v.Text)
+			values = append(values, v)
+		}
+		return true
+	})
+	return values
+}
+
+// columnReader derives something from a column's values in the scanner's block, once for each list.
+type columnReader[T any] struct {
+	scanner *scanner
+	column  alertquery.Column
+	derive  func([]alertquery.Value) T
+
+	results []T // by list
+	isKnown []bool
+}
+
+// of returns the result for a row. It reads the row's line if the index lacks its values.
+func (c *columnReader[T]) of(row int) (result T, _ error) {
+	indexed := c.scanner.block.Values(c.column)
+	if indexed == nil || indexed.ListOf(row) == alertindex.Unknown {
+		if err := c.scanner.readText(); err != nil {
+			return result, err
+		}
+		isOther := func(v alertquery.Value) bool { return v.Field.Column() != c.column }
+		return c.derive(slices.DeleteFunc(valuesIn(c.scanner.line(row)), isOther)), nil
+	}
+	if c.results == nil {
+		c.results = make([]T, indexed.Lists())
+		c.isKnown = make([]bool, indexed.Lists())
+	}
+	list := indexed.ListOf(row)
+	if !c.isKnown[list] {
+		c.results[list] = c.derive(indexed.List(list))
+		c.isKnown[list] = true
+	}
+	return c.results[list], nil
+}

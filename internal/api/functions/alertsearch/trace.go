@@ -1,0 +1,175 @@
+package alertsearch
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"testudo/internal/analysis/alerts/alertquery"
+)
+
+// This file is a node's part of finding incidents (docs/internals/inbox.md#incidents). It reads only
+// the index, unless that lacks an alert's values.
+
+const (
+	// traceSlot is the time that one trace covers at most.
+	traceSlot = int64(10 * time.Minute / time.Millisecond)
+
+	// A node reports this many traces of one subject, and maxTraces in all. It finds the newest first.
+	maxSubjectTraces = 600
+	maxTraces        = 20_000
+
+	maxTracedParties = 500
+	maxTraceWindows  = 200
+)
+
+// traceRequest asks where and when alerts occurred. Without Parties, it asks for all matches that
+// can begin an incident. Otherwise it asks for the matches that name one of them.
+type traceRequest struct {
+	Parties []party  `json:"parties,omitempty"`
+	Windows []period `json:"windows,omitempty"` // see filter.windows
+}
+
+func (r *traceRequest) isValid() bool {
+	return r == nil || len(r.Parties) <= maxTracedParties && len(r.Windows) <= maxTraceWindows
+}
+
+// trace stands for the alerts of one group in one slot of time that name a party.
+type trace struct {
+	Group groupKey `json:"group"`
+	Party party    `json:"party,omitzero"` // zero stands for all alerts of the group
+	IsLow bool     `json:"low,omitempty"`  // they are below Medium
+	When  period   `json:"when"`
+}
+
+// subject is what a limit of traces applies to: a rule, or else a party in low or in other alerts.
+type subject struct {
+	Rule  int32 `json:"rule,omitempty"`
+	Party party `json:"party,omitzero"`
+	IsLow bool  `json:"low,omitempty"`
+}
+
+// traces is a node's answer to a traceRequest.
+type traces struct {
+	List    []trace   `json:"list"`
+	Crowded []subject `json:"crowded,omitempty"` // they have further traces
+}
+
+// tracer collects traces. It is safe for concurrent use.
+type tracer struct {
+	wanted map[party]bool // empty if the request has no parties
+
+	mu      sync.Mutex
+	found   map[trace]period // the key's When is the slot's number
+	counts  map[subject]int
+	crowded map[subject]bool
+}
+
+func newTracer(r *traceRequest) *tracer {
+	t := &tracer{wanted: map[party]bool{}, found: map[trace]period{}, counts: map[subject]int{}, crowded: map[subject]bool{}}
+	for _, p := range r.Parties {
+		t.wanted[p] = true
+	}
+	return t
+}
+
+// add takes the matches of a block.
+func (t *tracer) add(s *scanner) error {
+	isOpening := len(t.wanted) == 0
+	partiesOf := func(values []alertquery.Value) []party {
+		return slices.DeleteFunc(appendParties(nil, values), func(p party) bool { return !isOpening && !t.wanted[p] })
+	}
+	addresses := columnReader[[]party]{scanner: s, column: alertquery.Addresses, derive: partiesOf}
+	accounts := columnReader[[]party]{scanner: s, column: alertquery.Accounts, derive: partiesOf}
+	beginnings := columnReader[bool]{scanner: s, column: alertquery.Tags, derive: mayBeginIncident}
+	keyOf := s.groupKeys()
+	for _, row := range s.rows {
+		if isOpening {
+			if t.isCrowded(subject{Rule: keyOf(row).Rule}) {
+				continue
+			}
+			mayBegin, err := beginnings.of(row)
+			if err != nil {
+				return err
+			}
+			if !mayBegin {
+				continue
+			}
+			t.note(s, row, keyOf(row), party{})
+		}
+		for _, column := range []*columnReader[[]party]{&addresses, &accounts} {
+			parties, err := column.of(row)
+			if err != nil {
+				return err
+			}
+			for _, p := range parties {
+				t.note(s, row, keyOf(row), p)
+			}
+		}
+	}
+	return nil
+}
+
+// mayBeginIncident reports whether a high alert with these tags says that something has happened on its host.
+func mayBeginIncident(values []alertquery.Value) bool {
+	topic := tagsOf(values).topic()
+	return topic != healthTopic && topic != vulnerableTopic
+}
+
+func (t *tracer) isCrowded(s subject) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.crowded[s]
+}
+
+func (t *tracer) note(s *scanner, row int, group groupKey, p party) {
+	ms := s.block.Time(row)
+	_, level := s.block.Rule(s.block.Kind(row))
+	key := trace{Group: group, Party: p, IsLow: level < Medium, When: period{First: ms / traceSlot}}
+	about := subject{Party: p, IsLow: key.IsLow}
+	if len(t.wanted) == 0 {
+		about = subject{Rule: group.Rule}
+	}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	when, isKnown := t.found[key]
+	switch {
+	case isKnown:
+		t.found[key] = when.join(period{ms, ms})
+	case t.counts[about] < maxSubjectTraces && len(t.found) < maxTraces:
+		t.found[key] = period{ms, ms}
+		t.counts[about]++
+	case len(t.crowded) < maxTraces:
+		t.crowded[about] = true
+	}
+}
+
+func (t *tracer) report() *traces {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	out := &traces{Crowded: slices.Collect(maps.Keys(t.crowded))}
+	for key, when := range t.found {
+		key.When = when
+		out.List = append(out.List, key)
+	}
+	return out
+}
+
+// compareTraces orders traces by time, and otherwise always alike.
+func compareTraces(a, b trace) int {
+	if a.When != b.When {
+		return cmp.Or(cmp.Compare(a.When.First, b.When.First), cmp.Compare(a.When.Last, b.When.Last))
+	}
+	return cmp.Or(compareKeys(a.Group, b.Group), compareParties(a.Party, b.Party))
+}
+
+func compareKeys(a, b groupKey) int {
+	return cmp.Or(cmp.Compare(a.Rule, b.Rule), cmp.Compare(a.Agent, b.Agent), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Cut, b.Cut))
+}
+
+func compareParties(a, b party) int {
+	return cmp.Or(cmp.Compare(a.Name, b.Name), when(a.IsAccount, 1)-when(b.IsAccount, 1))
+}
