@@ -83,7 +83,7 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 	if text := user.get("/page/coverage/rules?kind=processes&agent=002").text(); !strings.Contains(text, "A shell starts") {
 		t.Errorf("the list of rules: %s", text)
 	}
-	c.Wait("the condition about Sysmon's events", func() bool { return strings.Contains(user.get("/page/").text(), "No rule can alert on Sysmon") })
+	c.Wait("the condition about Sysmon's events", func() bool { return strings.Contains(user.get("/page/nodes").text(), "No rule can alert on Sysmon") })
 	user.post(page, "/page/coverage/accept", url.Values{"group": {"lab"}, "kind": {"processes"}, "reason": {"<b>secret</b>"}})
 	await("map[accepted:1 reported:1 unknown:1] []")
 	for _, path := range []string{"/page/coverage?agent=002", "/page/report?since=1h"} {
@@ -97,6 +97,7 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 	first.Stop()
 	gap := "[{" + first.Name + " it isn't connected}]"
 	await("map[accepted:1 reported:1 unknown:1] " + gap)
+	awaitOverview(t, user, "The events that "+first.Name+" has received may be missing")
 
 	remote := ctl.NewRemote(apiclient.Cluster{API: apiOf(t, worker, apitest.Admin, apitest.AdminPassword)})
 	_, err := remote.RevokeKind(t.Context(), "lab", "processes")

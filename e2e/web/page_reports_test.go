@@ -125,6 +125,7 @@ func TestPage_Office(t *testing.T) {
 	t.Run("vulnerabilities", func(t *testing.T) {
 		testVulnerabilityViews(t, o, admin, as("reader"))
 		testAcceptanceForms(t, o, admin)
+		testOverviewFigures(t, o, admin)
 		t.Run("printable report", func(t *testing.T) { testPeriodReport(t, o, admin) })
 	})
 }

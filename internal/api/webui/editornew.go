@@ -42,5 +42,5 @@ func (h *Handler) newRuleFile(r *request) (content, error) {
 		return content{}, &problem{http.StatusBadRequest, "A file can’t have this name.",
 			"Go back, and use only letters, digits, _ and -. Names that begin with " + ruleset.SilencePrefix + " are for silences."}
 	}
-	return content{redirect: editorPath(kind.dir + "/" + name + kind.ending) + "&example=1"}, nil
+	return content{redirect: editorPath(kind.dir+"/"+name+kind.ending) + "&example=1"}, nil
 }

@@ -114,12 +114,15 @@ func (c *figureCard) showExploited(e *posture.Exploited) {
 		c.addLack(countHosts(e.Unscanned, "isn’t", "aren’t")+" scanned.", c.Path+"/agents")
 	}
 	if e.PartlyScanned > 0 {
-		c.addLack(countHosts(e.PartlyScanned, "is", "are")+" scanned only in part.", c.Path+"/agents")
+		c.addLack(countHosts(e.PartlyScanned, "is", "are")+" partly scanned.", c.Path+"/agents")
 	}
 	if !c.show(&e.Figure, warn) {
 		return
 	}
-	c.Detail = "on " + count(e.Hosts, "host", "hosts")
+	c.Detail = "in the hosts’ system packages"
+	if e.Hosts > 0 {
+		c.Detail = "on " + count(e.Hosts, "host", "hosts")
+	}
 	for _, u := range e.Updates[:min(len(e.Updates), itemsPerCard)] {
 		path := address(c.Path+"/agents", url.Values{"status": {"all"}}, "update", u.Name)
 		c.Items = append(c.Items, cardItem{link{u.Name, path}, count(u.Hosts, "host", "hosts")})
@@ -135,7 +138,7 @@ func (c *figureCard) showChecks(checks *posture.Checks) {
 	}
 	c.Detail = number(100*checks.Passed/(checks.Passed+checks.Value)) + "\u00a0% of all checks pass"
 	for _, h := range checks.First[:min(len(checks.First), itemsPerCard)] {
-		c.Items = append(c.Items, cardItem{link{h.Name, agentsPath + "/" + h.ID + "/policies"}, number(h.Count)})
+		c.Items = append(c.Items, cardItem{link{h.Name, agentsPath + "/" + h.ID + "/policies"}, number(h.Count) + " failing"})
 	}
 }
 

@@ -2,6 +2,7 @@ package webui
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -32,14 +33,21 @@ type trendBar struct {
 // Y returns the top of the bar.
 func (b trendBar) Y() int { return trendHeight - b.Height }
 
-// add adds a bar for a value on a scale up to most. A value of 0 still has a stub, unlike a day without a record.
+// add adds a bar for a value on a scale up to most. A value of 0 still has a stub.
 func (c *trendChart) add(daysAgo, value, most int, class, text string) {
 	height := 1
 	if value > 0 {
 		height = max(3, value*trendHeight/most)
 	}
-	c.Bars = append(c.Bars, trendBar{(posture.Days - 1 - daysAgo) * trendPitch, height, class, describeDay(daysAgo) + ": " + text})
+	c.Bars = append(c.Bars, trendBar{trendX(daysAgo), height, class, describeDay(daysAgo) + ": " + text})
 }
+
+// addUnknown marks a day without a record.
+func (c *trendChart) addUnknown(daysAgo int) {
+	c.Bars = append(c.Bars, trendBar{X: trendX(daysAgo), Height: 1, Class: "none"})
+}
+
+func trendX(daysAgo int) int { return (posture.Days - 1 - daysAgo) * trendPitch }
 
 func describeDay(daysAgo int) string {
 	if daysAgo == 0 {
@@ -59,7 +67,7 @@ func figureTrend(name string, points []posture.Point) *trendChart {
 	for ago := posture.Days - 1; ago >= 0; ago-- {
 		switch i := slices.IndexFunc(points, func(p posture.Point) bool { return p.DaysAgo == ago }); {
 		case i < 0:
-			c.add(ago, 0, most, "none", "no record")
+			c.addUnknown(ago)
 		case points[i].IsPartial:
 			c.add(ago, points[i].Value, most, "partial", "at least "+number(points[i].Value))
 		default:
@@ -95,18 +103,35 @@ func (h *Handler) alertTrend(r *request) *trendChart {
 	chart, _ := h.trends.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*trendChart, error) {
 		today := time.Now().UTC().Truncate(oneDay)
 		q := alertsearch.Query{Level: alertsearch.Medium, Since: today.Add(-(posture.Days - 1) * oneDay).Format(time.RFC3339), Bars: posture.Days}
-		all, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, nil)
+		all, err := h.countAlerts(ctx, r, q)
 		if err != nil {
 			return nil, err
 		}
 		q.State = inbox.Open
-		open, err := h.cfg.Alerts.Finish(ctx, r.searcher(), q, nil)
+		open, err := h.countAlerts(ctx, r, q)
 		if err != nil {
 			return nil, err
 		}
 		return drawAlertTrend(all, open, today), nil
 	})
 	return chart
+}
+
+var errUnfinished = errors.New("the search isn't done")
+
+// countAlerts runs a search for about a second. If that isn't enough, the page's next update continues it.
+func (h *Handler) countAlerts(ctx context.Context, r *request, q alertsearch.Query) (*alertsearch.Result, error) {
+	key := r.permissionsKey() + "trend" + string(q.State)
+	q.Now = h.slowLists.began(key)
+	found, err := h.cfg.Alerts.Search(ctx, r.searcher(), q)
+	if err != nil {
+		return nil, err
+	}
+	h.slowLists.note(key, found)
+	if !found.Done {
+		return nil, errUnfinished
+	}
+	return found, nil
 }
 
 // byDay sums up a result's bars by the number of days before today.
@@ -124,7 +149,7 @@ func drawAlertTrend(all, open *alertsearch.Result, today time.Time) *trendChart 
 	raised := byDay(all, today)
 	waiting := byDay(open, today)
 	most := slices.MaxFunc(raised[:], func(a, b alertsearch.Bar) int { return a.All - b.All }).All
-	c := &trendChart{Caption: "By day; grey ones are closed"}
+	c := &trendChart{Caption: "By day; grey is closed"}
 	c.Label = "Alerts on each of the last 30 days, up to " + number(most) + "."
 	atLeast := ""
 	if !all.Complete() || !open.Complete() {
@@ -133,7 +158,7 @@ func drawAlertTrend(all, open *alertsearch.Result, today time.Time) *trendChart 
 	for ago := posture.Days - 1; ago >= 0; ago-- {
 		isKept := !all.Oldest.IsZero() && all.Oldest.Before(today.Add(time.Duration(1-ago)*oneDay))
 		if !isKept && raised[ago].All == 0 {
-			c.add(ago, 0, most, "none", "no record")
+			c.addUnknown(ago)
 			continue
 		}
 		text := atLeast + count(raised[ago].All, "alert", "alerts") + ", " + number(waiting[ago].All) + " open, " + number(waiting[ago].High) + " of them high"

@@ -14,6 +14,9 @@ type safety struct {
 	cluster *clusterLine // nil if the user may see no node
 }
 
+// maxRemarks bounds the further concerns below the headline. The cards have them all.
+const maxRemarks = 3
+
 // concern is one reason for a headline that isn't green.
 type concern struct {
 	tone     tone
@@ -35,7 +38,7 @@ func (s safety) verdict() verdict {
 	} else if s.open.isComplete() && s.isWatching() {
 		remarks = append(remarks, "No high alert is open.")
 	}
-	for _, c := range concerns[1:] {
+	for _, c := range concerns[1:min(len(concerns), 1+maxRemarks)] {
 		remarks = append(remarks, c.remark)
 	}
 	v.Text = strings.Join(remarks, " ")
@@ -105,9 +108,9 @@ func (s safety) nothingWatched() string {
 }
 
 func (s safety) allClear() verdict {
-	text := "No alert is open, and every blind spot of " + count(s.hosts.Watched, "host", "hosts") + " is accepted."
+	text := "No alert is open. " + countHosts(s.hosts.Watched, "is", "are") + " watched, and any blind spot is accepted."
 	if checks := s.hosts.Checks; checks.Value > 0 {
-		text += " When you have time, " + count(checks.Value, "check fails", "checks fail") + "."
+		text += " When you have time, look at the " + count(checks.Value, "failing check", "failing checks") + "."
 	}
 	return verdict{Tone: good, Short: "Nothing needs you", Title: "Nothing needs you.", Text: text}
 }

@@ -49,12 +49,12 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 	r := s.results[key]
 	if r == nil {
 		r = new(sharedResult[V])
-		r.load = sync.OnceValues(func() (V, error) {
+		r.load = sync.OnceValues(func() (_ V, err error) {
 			// Don't cancel the load when the first caller's request ends, because other
 			// callers wait for the result.
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loadTimeout)
 			defer cancel()
-			defer s.finish(r, now)
+			defer func() { s.finish(r, now, err) }()
 			return load(ctx)
 		})
 		if s.results == nil {
@@ -68,9 +68,9 @@ func (s *shared[V]) get(ctx context.Context, key string, load func(context.Conte
 	return r.load()
 }
 
-func (s *shared[V]) finish(r *sharedResult[V], began time.Time) {
+func (s *shared[V]) finish(r *sharedResult[V], began time.Time, err error) {
 	keep := cmp.Or(s.keep, SharedFor)
-	if s.isCostly {
+	if s.isCostly && err == nil {
 		keep = max(keep, min(costlyFactor*time.Since(began), longestShared))
 	}
 	s.mu.Lock()

@@ -43,7 +43,7 @@ func (c *cluster) verdict(tasks []task) verdict {
 		return verdict{Tone: good, Short: "The cluster is well", Title: subject + " is well.", Text: c.wellText()}
 	}
 	things := capitalise(spelled(len(tasks))) + plural(len(tasks), " thing needs", " things need") + " attention."
-	v := verdict{Tone: warn, Short: count(len(tasks), "thing", "things") + " to do", Title: subject + " works. " + things}
+	v := verdict{Tone: warn, Short: "Cluster: " + count(len(tasks), "thing", "things") + " to do", Title: subject + " works. " + things}
 	v.Text = c.allNodes("is", "are") + " connected."
 	if len(c.Nodes) == 1 {
 		v.Text = c.Nodes[0].Name + " is running."

@@ -100,7 +100,7 @@ func isDue(days map[string]Totals, now time.Time) bool {
 		}
 	}
 	today, isRecorded := days[keyOf(now)]
-	hasFault := today.Sight.IsPartial // a node was absent or behind
+	hasFault := today.Sight.HasFault // a node was absent or behind
 	isProvisional := today.Taken.In(now.Location()).Hour() < noon && now.Hour() >= noon
 	return !isRecorded || hasFault || isProvisional
 }
@@ -133,6 +133,7 @@ func (v *survey) rows() (day hostRows) {
 			stateColumn:  uint32(h.state),
 			failedColumn: uint32(h.failed),
 			cveColumn:    uint32(sets[name]),
+			lackColumn:   h.lacks,
 		})
 	}
 	return day

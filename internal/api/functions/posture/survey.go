@@ -11,7 +11,6 @@ import (
 	"testudo/internal/analysis/coverage/eventtype"
 	"testudo/internal/analysis/input/source"
 	"testudo/internal/api/call/dapi"
-	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
@@ -37,6 +36,7 @@ type host struct {
 
 	cves   []string
 	failed int
+	lacks  uint32 // unscanned and unchecked
 }
 
 type hostKey struct {
@@ -214,7 +214,8 @@ func (v *survey) addExploited(ctx context.Context, fleet Fleet) {
 	cves := map[string]bool{}
 	updates := map[string]int{}
 	covered, err := fleet.TallyExploited(ctx, v.call, func(t fleetapi.Tally) {
-		v.host(t.ID, t.Name).cves = t.CVEs
+		h := v.host(t.ID, t.Name)
+		h.cves = t.CVEs
 		for _, cve := range t.CVEs {
 			cves[cve] = true
 		}
@@ -228,6 +229,7 @@ func (v *survey) addExploited(ctx context.Context, fleet Fleet) {
 			e.PartlyScanned++
 		default:
 			e.Unscanned++
+			h.lacks |= unscanned
 		}
 	})
 	e.Value = len(cves)
@@ -264,12 +266,14 @@ func mostNeeded(hosts map[string]int) []Update {
 func (v *survey) addChecks(ctx context.Context, fleet Fleet) {
 	c := &v.Checks
 	covered, err := fleet.TallyChecks(ctx, v.call, func(t fleetapi.Tally) {
-		v.host(t.ID, t.Name).failed = t.Failed
+		h := v.host(t.ID, t.Name)
+		h.failed = t.Failed
 		c.Value += t.Failed
 		c.Passed += t.Passed
 		c.Hosts += min(t.Failed, 1)
 		if t.Failed+t.Passed == 0 {
 			c.Unchecked++
+			h.lacks |= unchecked
 		}
 	})
 	c.Gaps = covered.Faults()
@@ -291,6 +295,3 @@ func (f *Figure) fail(err error, action string) {
 		f.Failure = "This needs the permission " + action + "."
 	}
 }
-
-// permissions returns the user's permissions, with the inherited one for findings.
-func (v *survey) permissions() rbac.Permissions { return fleetapi.ForFindings(v.call.Permissions) }

@@ -42,7 +42,8 @@ type Totals struct {
 type Reading struct {
 	Value     int  `json:"value"`
 	IsUnknown bool `json:"unknown,omitempty"`
-	IsPartial bool `json:"partial,omitempty"`
+	HasFault  bool `json:"fault,omitempty"`   // the Figure had Gaps
+	Missing   int  `json:"missing,omitempty"` // the hosts that it left out
 }
 
 // hostRows holds the hosts' shares of a day's Totals.
@@ -52,7 +53,7 @@ type hostRows struct {
 }
 
 // hostRow is an array, because the names of members would take most of the table.
-type hostRow [5]uint32
+type hostRow [6]uint32
 
 // The columns of a hostRow.
 const (
@@ -61,6 +62,13 @@ const (
 	stateColumn  // a state
 	failedColumn // the number of failing checks
 	cveColumn    // an index of CVESets
+	lackColumn   // a sum of lacks
+)
+
+// The figures that can lack a host.
+const (
+	unscanned uint32 = 1 << iota
+	unchecked
 )
 
 func keyOf(day time.Time) string { return keyPrefix + day.Format(time.DateOnly) }

@@ -5,14 +5,16 @@ import (
 	"errors"
 	"time"
 
+	"testudo/internal/api/call/rbac"
+	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ledger"
 )
 
-// totals returns the figures of the survey. A figure that leaves out some hosts is partial.
+// totals returns the figures of the survey.
 func (v *survey) totals(now time.Time) Totals {
 	reading := func(f *Figure, missingHosts int) Reading {
-		return Reading{Value: f.Value, IsUnknown: f.Failure != "", IsPartial: len(f.Gaps)+missingHosts > 0}
+		return Reading{Value: f.Value, IsUnknown: f.Failure != "", HasFault: len(f.Gaps) > 0, Missing: missingHosts}
 	}
 	return Totals{
 		Taken:     now,
@@ -46,24 +48,23 @@ func (f *Figure) addPoint(daysAgo int, r Reading) {
 		f.Trend = []Point{}
 	}
 	if !r.IsUnknown && !f.IsDenied {
-		f.Trend = append(f.Trend, Point{daysAgo, r.Value, r.IsPartial})
+		f.Trend = append(f.Trend, Point{daysAgo, r.Value, r.HasFault || r.Missing > 0})
 	}
 }
 
-// readers holds the agents that a user may read with one permission, each with the hash of its name.
+// agentSet holds the agents that a user may read with one permission, each with the hash of its name.
 // It is nil if the user may read all, even removed ones.
-type readers map[agent.ID]agent.NameHash
+type agentSet map[agent.ID]agent.NameHash
 
 // scope holds the agents that a user may see in each figure.
-type scope struct{ exploited, checks, sight readers }
+type scope struct{ exploited, checks, sight agentSet }
 
 func (v *survey) scope() scope {
-	p := v.permissions()
-	allowed := func(action string) readers {
+	allowed := func(p rbac.Permissions, action string) agentSet {
 		if p.AllowsAll(action, agentResource) {
 			return nil
 		}
-		agents := readers{}
+		agents := agentSet{}
 		for id, a := range v.agents {
 			if p.AllowsAgent(action, id.String(), a.Groups, false) {
 				agents[id] = agent.HashName(a.Name)
@@ -71,12 +72,13 @@ func (v *survey) scope() scope {
 		}
 		return agents
 	}
-	return scope{allowed(readFindings), allowed(readChecks), allowed(readAgents)}
+	p := v.call.Permissions
+	return scope{allowed(fleetapi.ForFindings(p), readFindings), allowed(p, readChecks), allowed(p, readAgents)}
 }
 
-func (r readers) has(row hostRow) bool {
+func (s agentSet) has(row hostRow) bool {
 	id := agent.ID(row[idColumn])
-	name, isAllowed := r[id]
+	name, isAllowed := s[id]
 	return isAllowed && (id == agent.Manager || name == agent.NameHash(row[nameColumn])) // 000 stands for all devices
 }
 
@@ -87,28 +89,29 @@ func (s scope) narrow(all Totals, rows []byte) Totals {
 	}
 	day, _ := decodeRows(rows) // without rows, the user has no share
 	cves := map[string]bool{}
-	all.Exploited = s.exploited.sum(all.Exploited, day, func(row hostRow) int {
+	all.Exploited = s.exploited.sum(all.Exploited, day, unscanned, func(row hostRow) int {
 		known := len(cves)
 		for _, cve := range day.CVESets[row[cveColumn]] {
 			cves[cve] = true
 		}
 		return len(cves) - known
 	})
-	all.Checks = s.checks.sum(all.Checks, day, func(row hostRow) int { return int(row[failedColumn]) })
-	all.Sight = s.sight.sum(all.Sight, day, func(row hostRow) int { return min(int(row[stateColumn]), 1) })
+	all.Checks = s.checks.sum(all.Checks, day, unchecked, func(row hostRow) int { return int(row[failedColumn]) })
+	all.Sight = s.sight.sum(all.Sight, day, 0, func(row hostRow) int { return min(int(row[stateColumn]), 1) })
 	return all
 }
 
 // sum returns the reading for the allowed hosts. It is unknown if none of them existed on that day.
-func (r readers) sum(all Reading, day hostRows, share func(hostRow) int) Reading {
-	if r == nil || all.IsUnknown {
+func (s agentSet) sum(all Reading, day hostRows, lack uint32, share func(hostRow) int) Reading {
+	if s == nil || all.IsUnknown {
 		return all
 	}
-	own := Reading{IsUnknown: true, IsPartial: all.IsPartial}
+	own := Reading{IsUnknown: true, HasFault: all.HasFault}
 	for _, row := range day.Rows {
-		if r.has(row) {
+		if s.has(row) {
 			own.IsUnknown = false
 			own.Value += share(row)
+			own.Missing += min(int(row[lackColumn]&lack), 1)
 		}
 	}
 	return own
