@@ -15,6 +15,7 @@ import (
 // or else by its section.
 var helpTopics = map[string]string{
 	"Overview":        helpPath("page.md"),
+	"Overview":        helpPath("page.md#see-whether-you-are-safe"),
 	"Alerts":          helpPath("page.md#work-through-the-inbox"),
 	"Vulnerabilities": helpPath("vulnerabilities.md"),
 	"Agents":          helpPath("agents.md"),
