@@ -14,7 +14,6 @@ import (
 // helpTopics has the part of the manual that explains a view, by the name of the view's template
 // or else by its section.
 var helpTopics = map[string]string{
-	"Overview":        helpPath("page.md"),
 	"Overview":        helpPath("page.md#see-whether-you-are-safe"),
 	"Alerts":          helpPath("page.md#work-through-the-inbox"),
 	"Vulnerabilities": helpPath("vulnerabilities.md"),
