@@ -315,7 +315,7 @@ func TestViews_UpdatesNameNoUser(t *testing.T) {
 	v := newWorld().loggedIn(t)
 	csrf := v.get("/").csrf()
 	v.header.Set("Testudo-Update", "1")
-	for _, view := range []string{"/", "/page/nodes", "/page/nodes/mgr-03", "/page/groups", "/page/rules"} {
+	for _, view := range []string{"/page/nodes", "/page/nodes/mgr-03", "/page/groups", "/page/rules"} {
 		if update := v.get(view).expect(200, "!as ada"); strings.Contains(update.html, csrf) {
 			t.Errorf("the shared update of %s has a session's CSRF token", view)
 		}

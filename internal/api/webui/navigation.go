@@ -99,7 +99,7 @@ func (r *request) navigation() (items []menuItem) {
 // leaveOverview redirects a user who may see no agent to the nodes, or else to their first section.
 func leaveOverview(r *request) (content, error) {
 	items := r.navigation()
-	if len(items) == 0 || r.isUpdate() { // a shared update can't redirect
+	if len(items) == 0 {
 		return content{}, denied("the overview", agentRead)
 	}
 	if readsNodes(r.who.Permissions) {

@@ -12,6 +12,7 @@ import (
 // overviewData is the data of the template "overview".
 type overviewData struct {
 	Verdict verdict
+	Did     string      // confirms the action that has led here
 	Open    *openAlerts // nil while the user's token can't be checked
 	Cards   []figureCard
 	Cluster *clusterLine // nil if the user may see no node
@@ -38,7 +39,7 @@ func (h *Handler) overview(r *request) (content, error) {
 	if err != nil {
 		return content{}, err
 	}
-	data := overviewData{Cluster: line}
+	data := overviewData{Cluster: line, Did: confirmation(r)}
 	if r.who.Stale { // the user's permissions may have been revoked
 		data.Verdict = withoutMaster(line)
 		return content{template: "overview", title: data.Verdict.Short, data: data}, nil

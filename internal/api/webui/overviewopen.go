@@ -1,51 +1,82 @@
 package webui
 
 import (
-	"net/url"
+	"slices"
 	"time"
 
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/distinct"
 )
 
+// maxHighRows bounds the high rows on the overview, so that its figures stay in sight.
+const maxHighRows = 5
+
 // openAlerts sums up the inbox for the overview.
 type openAlerts struct {
-	High *alertList // nil after a failure
+	High     *alertList // the first high rows; nil if there is none
+	MoreHigh int
 
-	highRows, rows   int
-	alerts           int
-	highHosts, hosts []string // the most urgent first
-	highSince        time.Time
-	others           []cardItem // the first rows that aren't high
+	highRows, rows int
+	alerts         int
+	highHosts      []string // the most urgent first
+	highSince      time.Time
+	others         []cardItem // the first rows that aren't high
+	otherHosts     []string   // nil unless others has all such rows
 
-	lacks       []string // why alerts may be missing
+	lacks       []string // why the answer may be wrong
 	isSearching bool
 }
 
 func (h *Handler) openAlerts(r *request) *openAlerts {
-	f, err := parseAlertFilter(url.Values{"since": {"all"}})
-	var list *alertList
-	if err == nil && h.cfg.Alerts != nil {
-		list, err = h.findAlerts(r, f, f.query())
-	}
+	list := h.openRows(r, alertsearch.Medium, itemsPerCard)
 	if list == nil {
-		h.logFailure(err)
 		return &openAlerts{lacks: []string{"The alerts can’t be searched. The node’s log has the reason."}}
 	}
-	o := &openAlerts{rows: len(list.Groups), alerts: list.Counts.Total(), lacks: describeGaps(list.Gaps, "alert"), isSearching: !list.Done}
-	high := *list.Result
-	high.Groups, high.MoreGroups = nil, false
-	for _, g := range list.Groups {
-		o.hosts = distinct.Append(o.hosts, g.Latest.AgentName)
-		if g.Level >= alertsearch.High {
-			high.Groups = append(high.Groups, g)
-			o.highRows++
-			o.highHosts = distinct.Append(o.highHosts, g.Latest.AgentName)
-			o.highSince = g.First
+	o := &openAlerts{lacks: slices.Concat(describeGaps(list.Gaps, "alert"), list.StateNotes()), isSearching: !list.Done}
+	if list.Folded == nil {
+		return o
+	}
+	o.rows = list.Folded.Total
+	o.alerts = list.Folded.Alerts
+	var high []alertsearch.InboxRow
+	var otherHosts []string
+	for _, row := range list.InboxRows() {
+		if row.IsHigh() {
+			high = append(high, *row.InboxRow)
+			continue
+		}
+		o.others = append(o.others, cardItem{link{row.Title, row.Place()}, number(row.Count)})
+		otherHosts = append(otherHosts, row.Hosts...)
+	}
+	if !list.Folded.More {
+		o.otherHosts = slices.Compact(slices.Sorted(slices.Values(otherHosts)))
+	}
+	o.others = o.others[:min(len(o.others), itemsPerCard)]
+	o.setHigh(list, high)
+	return o
+}
+
+// setHigh sums up the high rows of a list.
+func (o *openAlerts) setHigh(list *alertList, rows []alertsearch.InboxRow) {
+	if len(rows) == 0 {
+		return
+	}
+	o.highRows = len(rows)
+	o.highSince = rows[0].First
+	for _, row := range rows {
+		o.highHosts = distinct.Append(o.highHosts, row.Hosts...)
+		if row.First.Before(o.highSince) {
+			o.highSince = row.First
 		}
 	}
-	o.High = &alertList{Result: &high, Filter: f}
-	return o
+	shown := rows[:min(len(rows), maxHighRows)]
+	o.MoreHigh = len(rows) - len(shown)
+
+	only := *list.Result // other requests share the result
+	only.Folded = &alertsearch.Folded{Rows: shown}
+	only.Gaps = nil // the card has them
+	o.High = new(*list)
+	o.High.Result = &only
 }
 
 func (o *openAlerts) isComplete() bool { return len(o.lacks) == 0 && !o.isSearching }

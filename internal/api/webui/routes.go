@@ -3,7 +3,7 @@ package webui
 // views returns all routes of the web UI that need a logged-in user.
 func (h *Handler) views() []view {
 	return []view{
-		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, sharesUpdates: true, serve: h.overview},
+		{pattern: "GET /{$}", section: "Overview", withoutMaster: true, serve: h.overview},
 		{pattern: "GET /page/nodes", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.nodes},
 		{pattern: "GET /page/nodes/{name}", section: "Nodes", withoutMaster: true, sharesUpdates: true, serve: h.node},
 		{pattern: "GET /page/groups", section: "Groups", sharesUpdates: true, serve: h.groups},

@@ -33,7 +33,7 @@ func (s safety) verdict() verdict {
 	v := verdict{Tone: first.tone, Title: first.headline + ".", Short: first.headline}
 	var remarks []string
 	if s.open.highRows > 0 {
-		v.Lead = plural(s.open.highRows, "One incident is open. It began", number(s.open.highRows)+" incidents are open. The oldest began")
+		v.Lead = plural(s.open.highRows, "One incident is open. It began", capitalise(spelled(s.open.highRows))+" incidents are open. The oldest began")
 		v.Time = s.open.highSince
 	} else if s.open.isComplete() && s.isWatching() {
 		remarks = append(remarks, "No high alert is open.")
@@ -60,17 +60,18 @@ func (s safety) concerns() (all []concern) {
 		clusterTone = s.cluster.Tone
 	}
 	add(o.highRows > 0, bad, subject(o.highHosts, len(o.highHosts), "needs", "need")+" you now", "")
-	if clusterTone == bad {
-		add(true, bad, s.cluster.brokenHeadline(), "The cluster works only in part.")
-	}
+	add(clusterTone == bad, bad, s.cluster.brokenHeadline(), "The cluster works only in part.")
 	if h := s.hosts.Summary; h != nil {
 		e := &h.Exploited
 		silent := h.Sight.Disconnected + h.Sight.Silent
 		add(e.Value > 0, warn, subject(hostNames(e.First), e.Hosts, "needs", "need")+" patching", countHosts(e.Hosts, "needs", "need")+" patching.")
 		add(silent > 0, warn, subject(hostNames(h.Sight.First), silent, "is", "are")+" silent", countHosts(silent, "is", "are")+" silent.")
 	}
-	if waiting := o.rows - o.highRows; waiting > 0 {
-		add(true, warn, subject(o.hosts, len(o.hosts), "has", "have")+" open alerts", count(waiting, "thing waits", "things wait")+" in the inbox.")
+	waiting := count(o.rows-o.highRows, "thing waits", "things wait") + " in the inbox"
+	if len(o.otherHosts) > 0 {
+		add(true, warn, subject(o.otherHosts, len(o.otherHosts), "has", "have")+" open alerts", waiting+".")
+	} else {
+		add(o.rows > o.highRows, warn, waiting, waiting+".")
 	}
 	if h := s.hosts.Summary; h != nil {
 		all = append(all, blindSpots(h)...)
@@ -115,8 +116,11 @@ func (s safety) allClear() verdict {
 	return verdict{Tone: good, Short: "Nothing needs you", Title: "Nothing needs you.", Text: text}
 }
 
-// brokenHeadline says that a fault of the cluster may hide attacks.
+// brokenHeadline returns the first sentence of the cluster's verdict. c may be nil.
 func (c *clusterLine) brokenHeadline() string {
+	if c == nil {
+		return ""
+	}
 	headline, _, _ := strings.Cut(c.Title, ". ")
 	return strings.TrimSuffix(headline, ".")
 }

@@ -32,7 +32,8 @@ func TestSafety_IsGreenOnlyWithoutAnyConcern(t *testing.T) {
 			s.hosts.Exploited.Value, s.hosts.Exploited.Hosts, s.hosts.Exploited.First = 1, 2, named
 		},
 		"warn web-01 is silent.":            func(s *safety) { s.hosts.Sight.Disconnected, s.hosts.Sight.Blind, s.hosts.Sight.First = 1, 1, named },
-		"warn gate has open alerts.":        func(s *safety) { s.open.rows, s.open.hosts = 1, []string{"gate"} },
+		"warn gate has open alerts.":        func(s *safety) { s.open.rows, s.open.otherHosts = 1, []string{"gate"} },
+		"warn 9 things wait in the inbox.":  func(s *safety) { s.open.rows = 9 },
 		"warn 3 hosts are half blind.":      func(s *safety) { s.hosts.Sight.Blind = 3 },
 		"warn The cluster needs attention.": func(s *safety) { s.cluster.Tone = warn },
 
