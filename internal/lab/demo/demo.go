@@ -106,7 +106,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	s.detail("node1 invites the others with 'ctl invite', and each makes its home with 'join'.")
 	s.fleet, err = localcluster.New(ctx, localcluster.Options{
 		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, ClusterJSON: clusterJSON,
-		Cluster: clusterName, BeforeJoin: s.saveWeek, Prepare: s.prepare,
+		Cluster: clusterName, BeforeJoin: s.prepareMaster, Prepare: s.prepare,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)

@@ -29,6 +29,8 @@ const (
 	maxClosed = 1000
 	// silentHost is the index of the host whose agent stops.
 	silentHost = 5
+	// repeatInterval is how long the demo waits for the agents' data before they send it again.
+	repeatInterval = 15 * time.Second
 	// apiInterval keeps polls below the API's limit of requests.
 	apiInterval = 500 * time.Millisecond
 )
@@ -70,11 +72,6 @@ func (s *show) furnish(ctx context.Context) error {
 	s.out.Linef("\n6. A made-up week. Its hosts, logs and vulnerabilities don't exist")
 	s.say("The shipped rules have raised %d alerts for %d hosts: office hours, a patch day, bots.", s.result.Week.Alerts, s.result.Week.Hosts)
 	s.sendRoutine()
-	for _, a := range s.agents {
-		a.line.KeepAlive() // one that has moved is pending until then
-		a.model.Synchronise()
-		a.offer(a.host.PolicyScan(time.Now()))
-	}
 	return s.withAPI(func(api *client.Client) error {
 		if err := s.showBreakIn(ctx, api); err != nil {
 			return err
@@ -115,22 +112,33 @@ func (s *show) importFeeds(ctx context.Context, api *client.Client) error {
 	if _, err := s.fleet.Master().Run(ctx, "", command...); err != nil {
 		return err
 	}
-	err := poll.Until(ctx, apiInterval, func() (bool, error) {
-		answer, err := api.ListFindings(ctx, nil)
-		if err != nil {
-			return false, err
-		}
-		return answer.Data.Covered == len(s.week.Hosts) && len(answer.Data.Lacks) == 0, nil
-	})
-	if err != nil {
+	if err := s.awaitFacts(ctx, api); err != nil {
 		return err
 	}
-	_, err = api.AcceptFindings(ctx, nil, client.NewAcceptance{
+	_, err := api.AcceptFindings(ctx, nil, client.NewAcceptance{
 		Cve:     acceptedCVE,
 		Reason:  "Made up: it waits for the next maintenance.",
 		Expires: time.Now().AddDate(0, 1, 0).Format(time.RFC3339),
 	})
 	return err
+}
+
+// awaitFacts waits until the cluster has the whole inventory and the policy's results of each host.
+// The agents repeat these if that takes long, because one may have changed its node meanwhile.
+func (s *show) awaitFacts(ctx context.Context, api *client.Client) error {
+	stop := poll.Start(ctx, func(ctx context.Context) { poll.Every(ctx, repeatInterval, s.sendRoutine) })
+	defer stop()
+	return poll.Until(ctx, apiInterval, func() (bool, error) {
+		findings, err := api.ListFindings(ctx, &client.ListFindingsParams{Limit: 1})
+		if err != nil || findings.Data.Covered < len(s.week.Hosts) || len(findings.Data.Lacks) > 0 {
+			return false, err
+		}
+		checks, err := api.ListFleetChecks(ctx, nil)
+		if err != nil {
+			return false, err
+		}
+		return len(checks.Data.Lacks) == 0, nil
+	})
 }
 
 // workInbox does some of an administrator's work. It leaves the break-in to the user.

@@ -25,6 +25,7 @@ var advisories = []mockfeed.Advisory{
 	{Package: "openssl", CVE: "CVE-0000-1003", Fixed: "3.0.14-1", Severity: feed.Medium},
 	{Package: "postgresql-15", CVE: "CVE-0000-1004", Fixed: "15.9-1", Severity: feed.High},
 	{Package: "sudo", CVE: acceptedCVE, Fixed: "1.9.13-2", Severity: feed.Low},
+	{Package: "curl", CVE: "CVE-0000-1008", Fixed: "7.88.1-10", Severity: feed.High, IsExploited: true}, // the patch day has fixed it
 	{Package: "linux", CVE: "CVE-0000-1007", Fixed: "6.1.76-1", Severity: feed.High},
 	{Package: "curl", CVE: "CVE-0000-1006", Severity: feed.Medium},
 }

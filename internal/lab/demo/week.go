@@ -3,9 +3,12 @@ package demo
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"time"
 
 	"testudo/api/client"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/week"
 )
@@ -43,8 +46,7 @@ func (s *show) raiseWeek(ctx context.Context) (map[string]*week.Share, error) {
 	return byNode, nil
 }
 
-// saveWeek gives a home its past, unless it has that already. The master needs it before it runs
-// to invite the others.
+// saveWeek gives a home its past, unless it has that already.
 func (s *show) saveWeek(n *localcluster.Node) error {
 	share := s.unsaved[n.Name]
 	if share == nil {
@@ -54,9 +56,53 @@ func (s *show) saveWeek(n *localcluster.Node) error {
 	return share.Save(n.Home)
 }
 
-// sendRoutine makes each running agent send the events of an idle host.
+// saveTrends gives the master the overview's figures of the past days. One exploited CVE ended with the
+// patch day, and only the half-blind host lacked sight.
+func (s *show) saveTrends(master *localcluster.Node) error {
+	days := s.week.Days()
+	var past []posture.Totals
+	for _, day := range days[:len(days)-1] {
+		exploited := 1
+		if day.Before(s.week.PatchDay) {
+			exploited++
+		}
+		past = append(past, posture.Totals{
+			Taken:     day.Add(12 * time.Hour),
+			Exploited: posture.Reading{Value: exploited},
+			Checks:    posture.Reading{Value: s.week.FailedChecks()},
+			Sight:     posture.Reading{Value: 1},
+		})
+	}
+	records, err := posture.Encode(past...)
+	if err != nil {
+		return err
+	}
+	text, err := posture.Table.Encode(records)
+	if err != nil {
+		return err
+	}
+	path := filepath.Join(master.Home, posture.Table.Path())
+	if err := os.MkdirAll(filepath.Dir(path), 0o750); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o640)
+}
+
+// prepareMaster gives the first master its past, before it runs to invite the others.
+func (s *show) prepareMaster(master *localcluster.Node) error {
+	if err := s.saveWeek(master); err != nil {
+		return err
+	}
+	return s.saveTrends(master)
+}
+
+// sendRoutine makes each running agent send what an idle host does from time to time. A node that
+// has gained an agent gets its inventory and its policy's results that way.
 func (s *show) sendRoutine() {
 	for _, a := range s.agents {
+		a.line.KeepAlive()
+		a.model.Synchronise()
+		a.offer(a.host.PolicyScan(time.Now()))
 		a.offer(s.week.Routine(a.host, time.Now()))
 	}
 }

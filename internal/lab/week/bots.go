@@ -19,7 +19,8 @@ const botAddresses = 200
 // addBots lets bots visit the hosts that face the internet, day and night. None gets in.
 func (w *Week) addBots() {
 	bot := func() string { return fmt.Sprint("198.51.100.", 1+w.random.IntN(botAddresses)) }
-	for _, day := range w.days() {
+	w.failLogin(w.Start, w.Hosts[0], "root", bot()) // so the stored alerts reach back a whole week
+	for _, day := range w.Days() {
 		for _, h := range w.With(WebServer, JumpHost) {
 			for range 8 + w.random.IntN(8) {
 				w.guess(w.between(day, 0, 24), h, bot())

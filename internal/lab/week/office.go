@@ -15,7 +15,7 @@ var adminCommands = []string{
 
 // addOfficeHours adds the firm's ordinary work: backups each night, and people on working days.
 func (w *Week) addOfficeHours() {
-	for _, day := range w.days() {
+	for _, day := range w.Days() {
 		for _, h := range w.With(Database, Server) {
 			w.sudo(w.between(day, 23, 24), h, BackupAccount, "/usr/local/bin/made-up-backup")
 		}

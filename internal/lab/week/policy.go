@@ -66,6 +66,18 @@ func (w *Week) addPolicyScans() {
 	}
 }
 
+// FailedChecks returns the number of failing checks, each counted once for each host.
+func (w *Week) FailedChecks() (failed int) {
+	for _, h := range w.Hosts {
+		for _, passes := range h.results {
+			if !passes {
+				failed++
+			}
+		}
+	}
+	return failed
+}
+
 // policyScan returns the messages of a scan with all results.
 func (h *Host) policyScan(at time.Time) (messages []string) {
 	p := h.policy()

@@ -63,7 +63,7 @@ func New(o Options) (*Week, error) {
 
 // add adds an event, unless it lies outside the week.
 func (w *Week) add(at time.Time, h *Host, queue byte, location, text string) {
-	if at.After(w.Start) && at.Before(w.End) {
+	if !at.Before(w.Start) && at.Before(w.End) {
 		w.events = append(w.events, message{at, h, queue, location, text})
 	}
 }
@@ -74,8 +74,8 @@ func (w *Week) midnight(daysAgo int) time.Time {
 	return time.Date(year, month, day-daysAgo, 0, 0, 0, 0, w.End.Location())
 }
 
-// days returns the midnights of the eight days that the week touches.
-func (w *Week) days() (midnights []time.Time) {
+// Days returns the midnights of the eight days that the week touches.
+func (w *Week) Days() (midnights []time.Time) {
 	for daysAgo := 7; daysAgo >= 0; daysAgo-- {
 		midnights = append(midnights, w.midnight(daysAgo))
 	}
