@@ -77,8 +77,7 @@ type show struct {
 	agents []*liveAgent // all agents
 	sent   []string     // the log lines of the attack
 
-	unsaved    map[string]*week.Share // by node
-	syslogPort int
+	unsaved map[string]*week.Share // by node
 }
 
 // Run creates a cluster and performs the demo. Unless o.Once is set, it then keeps the
@@ -106,7 +105,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 	s.detail("node1 invites the others with 'ctl invite', and each makes its home with 'join'.")
 	s.fleet, err = localcluster.New(ctx, localcluster.Options{
 		Workers: o.Workers, Masters: masters, Join: true, Keep: o.Keep, Program: o.Program, API: true, ClusterJSON: clusterJSON,
-		Cluster: clusterName, BeforeJoin: s.prepareMaster, Prepare: s.prepare,
+		Cluster: clusterName, BeforeJoin: s.prepareMaster, Prepare: s.saveWeek,
 	})
 	if err != nil {
 		return result, fmt.Errorf("make the cluster: %w", err)

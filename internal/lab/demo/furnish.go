@@ -4,17 +4,12 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"testudo/api/client"
-	"testudo/internal/installation/layout"
-	"testudo/internal/lab/localcluster"
 	"testudo/internal/lab/mockfeed"
 	"testudo/internal/lab/poll"
 	"testudo/internal/lab/week"
@@ -35,37 +30,6 @@ const (
 	apiInterval = 500 * time.Millisecond
 )
 
-// sourceOverrides makes the master notice a silent source within seconds.
-const sourceOverrides = `sources.learn_time: 3s
-sources.silence_time: 2s
-`
-
-const syslogOverrides = `ossec.conf: |
-  <remote>
-    <connection>syslog</connection>
-    <protocol>udp</protocol>
-    <port>%d</port>
-    <local_ip>127.0.0.1</local_ip>
-    <allowed-ips>127.0.0.1</allowed-ips>
-  </remote>
-`
-
-// prepare gives a node its week, and the settings that furnish needs. One node takes syslog, at the UDP port with
-// the number of its enrolment port.
-func (s *show) prepare(n *localcluster.Node) error {
-	if err := s.saveWeek(n); err != nil {
-		return err
-	}
-	path := filepath.Join(n.Home, layout.Overrides)
-	text, _ := os.ReadFile(path) // only some nodes have the file
-	text = append(text, sourceOverrides...)
-	if s.syslogPort == 0 {
-		s.syslogPort = n.EnrolPort
-		text = fmt.Appendf(text, syslogOverrides, s.syslogPort)
-	}
-	return os.WriteFile(path, text, 0o640) //nolint:gosec // the demo's own directory
-}
-
 // furnish gives each view of the web UI something to show, through the ports and commands that
 // real hosts and operators use.
 func (s *show) furnish(ctx context.Context) error {
@@ -76,17 +40,16 @@ func (s *show) furnish(ctx context.Context) error {
 		if err := s.showBreakIn(ctx, api); err != nil {
 			return err
 		}
-		steps, running := errgroup.WithContext(ctx)
-		for _, step := range []func(context.Context, *client.Client) error{s.runFirewall, s.importFeeds, s.workInbox} {
-			steps.Go(func() error { return step(running, api) })
+		if err := s.workInbox(ctx, api); err != nil {
+			return err
 		}
-		if err := steps.Wait(); err != nil {
+		if err := s.importFeeds(ctx, api); err != nil {
 			return err
 		}
 		silent := s.agents[silentHost]
 		silent.stop()
-		s.say("%s on the web servers is the first thing to patch. %s is half blind.", advisories[0].Package, s.week.HalfBlind().Name)
-		s.say("The agent of %s stops, and the firewall %s falls silent.", silent.host.Name, firewallName)
+		s.say("%s on the web servers is the first thing to patch.", advisories[0].Package)
+		s.say("%s is half blind, and the agent of %s has just stopped.", s.week.HalfBlind().Name, silent.host.Name)
 		return nil
 	})
 }
