@@ -70,6 +70,8 @@ tags:
     description: The results of CIS-CAT benchmarks.
   - name: Cluster
     description: The nodes of the cluster, addressed by name.
+  - name: Blocks
+    description: Addresses that agents block for a time. Only Testudo has these operations.
   - name: Coverage
     description: The kinds of events that agents send, and the rules that need them. Only Testudo has these operations.
   - name: Lists
@@ -5133,6 +5135,136 @@ paths:
           type: local_master
           arguments: {id: acceptance_id}
 
+  /blocks:
+    get:
+      operationId: listBlocks
+      tags: [Blocks]
+      summary: List the blocks of addresses
+      description: >-
+        Lists the blocks that concern the user's agents: the active ones first, and the newest first. The
+        counts cover only these agents.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+        - name: ip
+          in: query
+          description: Only the blocks of this address.
+          schema: {type: string}
+        - name: active
+          in: query
+          description: Only the blocks that haven't ended.
+          schema: {type: boolean, default: false}
+      responses:
+        "200": {$ref: "#/components/responses/BlocksAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [2190, 3023, 4000]
+      x-calls:
+        - function: testudo.blocks.get_blocks
+          type: local_master
+          arguments: {offset, limit, ip, active}
+    post:
+      operationId: addBlock
+      tags: [Blocks]
+      summary: Block an address on agents
+      description: >-
+        Stores a block and sends it to the connected agents. Their answers take a few seconds; read them with
+        `GET /blocks/{block_id}`. Other agents get the block when they connect. A trusted address, a node's and
+        the caller's own are refused. `agent:block` follows `active-response:command` unless a policy names it.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewBlock"}
+      responses:
+        "200": {$ref: "#/components/responses/BlockAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:block", "agent:read"]
+      x-errors: [1701, 1710, 2190, 2192, 3023, 4000]
+      x-calls:
+        - function: testudo.blocks.add_block
+          type: local_master
+          arguments:
+            ip: {from-body: ip}
+            agents: {from-body: agents}
+            group: {from-body: group}
+            all: {from-body: all}
+            duration: {from-body: duration}
+            reason: {from-body: reason}
+
+  /blocks/{block_id}:
+    get:
+      operationId: getBlock
+      tags: [Blocks]
+      summary: Get a block with each agent's outcome
+      description: >-
+        Returns a block, and its outcome on each of the user's agents, those that need attention first.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/block_id"
+      responses:
+        "200": {$ref: "#/components/responses/BlockAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:read"]
+      x-errors: [2191, 3023, 4000]
+      x-calls:
+        - function: testudo.blocks.get_block
+          type: local_master
+          arguments: {block_id}
+    delete:
+      operationId: liftBlock
+      tags: [Blocks]
+      summary: Lift a block
+      description: >-
+        Ends a block early, and returns it. The user needs both permissions for all its agents. A disconnected
+        agent keeps the block until it connects, or until its own timer runs out. A block that has ended stays
+        as it is.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - $ref: "#/components/parameters/block_id"
+      responses:
+        "200": {$ref: "#/components/responses/BlockAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["agent:block", "agent:read"]
+      x-errors: [2191, 3023, 4000]
+      x-calls:
+        - function: testudo.blocks.lift_block
+          type: local_master
+          arguments: {block_id}
+
   /coverage:
     get:
       operationId: getCoverage
@@ -9051,6 +9183,12 @@ components:
       in: query
       description: Only this agent, by ID or else by name.
       schema: {type: string}
+    block_id:
+      name: block_id
+      in: path
+      description: The id of a block.
+      required: true
+      schema: {type: string, format: alphanumeric}
     coverage_group:
       name: group
       in: query
@@ -11135,6 +11273,28 @@ components:
                 properties:
                   data: {type: array, items: {$ref: "#/components/schemas/AcceptedKind"}}
 
+    BlocksAnswer:
+      description: One page of blocks.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Blocks"}
+
+    BlockAnswer:
+      description: The block.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/Block"}
+
     AcceptedKindAnswer:
       description: The acceptance.
       content:
@@ -12620,6 +12780,65 @@ components:
         complete: {type: boolean, description: True without gaps.}
         gaps: {type: array, items: {$ref: "#/components/schemas/CoverageGap"}}
 
+    NewBlock:
+      description: >-
+        A request to block an address. Give exactly one of `agents`, `group` and `all`. A group or all agents
+        include later members, if the user may block on any of them; otherwise they stand for the user's present agents.
+      type: object
+      required: [ip, reason]
+      additionalProperties: false
+      properties:
+        ip: {type: string, description: One IPv4 or IPv6 address.}
+        agents: {type: array, items: {type: string}, description: The ids or names of agents.}
+        group: {type: string, description: A group of agents.}
+        all: {type: boolean, description: All agents.}
+        duration: {type: string, description: "From `1m` to `30d`, such as `90m`. The default is `4h`."}
+        reason: {type: string, description: One line of at most 500 characters.}
+
+    Blocks:
+      description: One page of blocks, without their lists of agents.
+      type: object
+      required: [blocks, total]
+      properties:
+        blocks: {type: array, items: {$ref: "#/components/schemas/Block"}}
+        total: {type: integer, description: The blocks on all pages.}
+
+    Block:
+      description: An address that agents block for a time.
+      type: object
+      required: [id, ip, state, author, created, until, may_lift, total, counts]
+      properties:
+        id: {type: string}
+        ip: {type: string}
+        state: {type: string, description: "`active`, `expired` or `lifted`."}
+        group: {type: string, description: Set for a block on a group. It is hidden like the reason.}
+        all: {type: boolean, description: Set for a block on all agents.}
+        reason: {type: string, description: Hidden from a user who may read only some of the block's agents.}
+        author: {type: string}
+        created: {type: string, format: date-time}
+        until: {type: string, format: date-time, description: "When the block ends, or has ended."}
+        lifted_by: {type: string}
+        lifted_because: {type: string, description: Set if the address has become protected.}
+        may_lift: {type: boolean, description: "The block is active, and the user may lift it."}
+        total: {type: integer, description: The user's agents that the block is for.}
+        counts: {type: object, additionalProperties: {type: integer}, description: The number of agents with each outcome.}
+        agents: {type: array, items: {$ref: "#/components/schemas/BlockOutcome"}}
+
+    BlockOutcome:
+      description: The state of a block on one agent.
+      type: object
+      required: [id, name, outcome]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        outcome:
+          type: string
+          description: >-
+            Of an active block: `confirmed`, `waiting`, `failed`, `no_answer`, `disconnected` or `skipped`. Of an
+            ended one: `removed`, `lifting`, `may_remain`, `timer_ended` or `other_block`.
+        detail: {type: string, description: "The cause, and what to do."}
+        since: {type: string, format: date-time, description: "When the agent confirmed the block, or its end."}
+
     NewAcceptedKind:
       description: Why a group can do without a kind of events.
       type: object
@@ -13651,6 +13870,9 @@ x-formats:
 x-action-catalogue:
   active-response:command:
     description: Run active response commands on agents
+    resources: ["agent:id", "agent:group"]
+  agent:block:
+    description: Block addresses on agents, and lift the blocks. It follows active-response:command
     resources: ["agent:id", "agent:group"]
   agent:create:
     description: Register agents

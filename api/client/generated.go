@@ -504,6 +504,65 @@ type AlertValue struct {
 	Value string `json:"value"`
 }
 
+// Block An address that agents block for a time.
+type Block struct {
+	Agents []BlockOutcome `json:"agents,omitempty,omitzero"`
+
+	// All Set for a block on all agents.
+	All    bool   `json:"all,omitempty,omitzero"`
+	Author string `json:"author"`
+
+	// Counts The number of agents with each outcome.
+	Counts  map[string]int `json:"counts"`
+	Created time.Time      `json:"created"`
+
+	// Group Set for a block on a group. It is hidden like the reason.
+	Group string `json:"group,omitempty,omitzero"`
+	ID    string `json:"id"`
+	IP    string `json:"ip"`
+
+	// LiftedBecause Set if the address has become protected.
+	LiftedBecause string `json:"lifted_because,omitempty,omitzero"`
+	LiftedBy      string `json:"lifted_by,omitempty,omitzero"`
+
+	// MayLift The block is active, and the user may lift it.
+	MayLift bool `json:"may_lift"`
+
+	// Reason Hidden from a user who may read only some of the block's agents.
+	Reason string `json:"reason,omitempty,omitzero"`
+
+	// State `active`, `expired` or `lifted`.
+	State string `json:"state"`
+
+	// Total The user's agents that the block is for.
+	Total int `json:"total"`
+
+	// Until When the block ends, or has ended.
+	Until time.Time `json:"until"`
+}
+
+// BlockOutcome The state of a block on one agent.
+type BlockOutcome struct {
+	// Detail The cause, and what to do.
+	Detail string `json:"detail,omitempty,omitzero"`
+	ID     string `json:"id"`
+	Name   string `json:"name"`
+
+	// Outcome Of an active block: `confirmed`, `waiting`, `failed`, `no_answer`, `disconnected` or `skipped`. Of an ended one: `removed`, `lifting`, `may_remain`, `timer_ended` or `other_block`.
+	Outcome string `json:"outcome"`
+
+	// Since When the agent confirmed the block, or its end.
+	Since time.Time `json:"since,omitempty,omitzero"`
+}
+
+// Blocks One page of blocks, without their lists of agents.
+type Blocks struct {
+	Blocks []Block `json:"blocks"`
+
+	// Total The blocks on all pages.
+	Total int `json:"total"`
+}
+
 // CiscatResult The totals of a CIS-CAT scan.
 type CiscatResult struct {
 	AgentID    string `json:"agent_id,omitempty,omitzero"`
@@ -1663,6 +1722,27 @@ type NewAcceptedKind struct {
 	Reason string `json:"reason"`
 }
 
+// NewBlock A request to block an address. Give exactly one of `agents`, `group` and `all`. A group or all agents include later members, if the user may block on any of them; otherwise they stand for the user's present agents.
+type NewBlock struct {
+	// Agents The ids or names of agents.
+	Agents []string `json:"agents,omitempty,omitzero"`
+
+	// All All agents.
+	All bool `json:"all,omitempty,omitzero"`
+
+	// Duration From `1m` to `30d`, such as `90m`. The default is `4h`.
+	Duration string `json:"duration,omitempty,omitzero"`
+
+	// Group A group of agents.
+	Group string `json:"group,omitempty,omitzero"`
+
+	// IP One IPv4 or IPv6 address.
+	IP string `json:"ip"`
+
+	// Reason One line of at most 500 characters.
+	Reason string `json:"reason"`
+}
+
 // NewSilence The alert to silence, and how.
 type NewSilence struct {
 	// Alert The alert's reference or its own id.
@@ -2637,6 +2717,30 @@ type AlertListAnswer struct {
 type AlertTopAnswer struct {
 	// Data The most frequent values of each requested field.
 	Data AlertTop `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// BlockAnswer defines model for BlockAnswer.
+type BlockAnswer struct {
+	// Data An address that agents block for a time.
+	Data Block `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// BlocksAnswer defines model for BlocksAnswer.
+type BlocksAnswer struct {
+	// Data One page of blocks, without their lists of agents.
+	Data Blocks `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
 	Error int `json:"error"`
@@ -5018,6 +5122,38 @@ type GetAlertParams struct {
 	WaitForComplete bool `query:"wait_for_complete"`
 	// Look for an `id` among the archived events instead of the alerts.
 	Archives bool `query:"archives"`
+}
+
+// ListBlocksParams holds the query of [Client.ListBlocks].
+type ListBlocksParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// The number of items to skip.
+	Offset int `query:"offset"`
+	// The maximum number of items to return.
+	Limit int `query:"limit"`
+	// Only the blocks of this address.
+	IP string `query:"ip"`
+	// Only the blocks that haven't ended.
+	Active bool `query:"active"`
+}
+
+// AddBlockParams holds the query of [Client.AddBlock].
+type AddBlockParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// LiftBlockParams holds the query of [Client.LiftBlock].
+type LiftBlockParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// GetBlockParams holds the query of [Client.GetBlock].
+type GetBlockParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
 }
 
 // ListCiscatResultsParams holds the query of [Client.ListCiscatResults].
@@ -8031,6 +8167,34 @@ func (c *Client) ListTopAlertValues(ctx context.Context, params *ListTopAlertVal
 // Returns one alert. An alert of an agent that the user may not read is reported as missing. If several alerts have the given `id`, the status is 400, and the error lists their references. If another event in the archives has that `id`, a note gives its reference.
 func (c *Client) GetAlert(ctx context.Context, reference string, params *GetAlertParams) (*AlertAnswer, error) {
 	return call[AlertAnswer](ctx, c, request{method: "GET", path: "/alerts/{reference}", pathValues: []string{reference}, params: params})
+}
+
+// ListBlocks calls GET /blocks: list the blocks of addresses.
+//
+// Lists the blocks that concern the user's agents: the active ones first, and the newest first. The counts cover only these agents.
+func (c *Client) ListBlocks(ctx context.Context, params *ListBlocksParams) (*BlocksAnswer, error) {
+	return call[BlocksAnswer](ctx, c, request{method: "GET", path: "/blocks", params: params})
+}
+
+// AddBlock calls POST /blocks: block an address on agents.
+//
+// Stores a block and sends it to the connected agents. Their answers take a few seconds; read them with `GET /blocks/{block_id}`. Other agents get the block when they connect. A trusted address, a node's and the caller's own are refused. `agent:block` follows `active-response:command` unless a policy names it.
+func (c *Client) AddBlock(ctx context.Context, params *AddBlockParams, body NewBlock) (*BlockAnswer, error) {
+	return call[BlockAnswer](ctx, c, request{method: "POST", path: "/blocks", params: params, contentType: "application/json", body: body})
+}
+
+// LiftBlock calls DELETE /blocks/{block_id}: lift a block.
+//
+// Ends a block early, and returns it. The user needs both permissions for all its agents. A disconnected agent keeps the block until it connects, or until its own timer runs out. A block that has ended stays as it is.
+func (c *Client) LiftBlock(ctx context.Context, blockID string, params *LiftBlockParams) (*BlockAnswer, error) {
+	return call[BlockAnswer](ctx, c, request{method: "DELETE", path: "/blocks/{block_id}", pathValues: []string{blockID}, params: params})
+}
+
+// GetBlock calls GET /blocks/{block_id}: get a block with each agent's outcome.
+//
+// Returns a block, and its outcome on each of the user's agents, those that need attention first.
+func (c *Client) GetBlock(ctx context.Context, blockID string, params *GetBlockParams) (*BlockAnswer, error) {
+	return call[BlockAnswer](ctx, c, request{method: "GET", path: "/blocks/{block_id}", pathValues: []string{blockID}, params: params})
 }
 
 // ListCiscatResults calls GET /ciscat/{agent_id}/results: list an agent's CIS-CAT results.

@@ -15,6 +15,7 @@ import (
 var excused = map[string]errcode.Code{
 	"triageAlerts": errcode.InvalidAct,
 	"acceptSource": errcode.UnknownSource, "revokeAcceptance": errcode.UnknownAcceptance, "revokeKind": errcode.NotAccepted,
+	"getBlock": errcode.UnknownBlock, "liftBlock": errcode.UnknownBlock,
 	"addSilence": errcode.InvalidSilence, "setSilenceExpiry": errcode.UnknownSilence, "removeSilence": errcode.UnknownSilence,
 	"putFileText": errcode.FileChanged, "deleteFileText": errcode.FileChanged,
 	"listUpdates": errcode.NoScanner, "listCVEs": errcode.NoScanner, "listExposure": errcode.NoScanner, "listFindings": errcode.NoScanner,

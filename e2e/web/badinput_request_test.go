@@ -157,6 +157,7 @@ var examples = map[string]string{
 	"coverage group":                "group1",
 	"coverage kind":                 "scripts",
 	"remove_after":                  "365d",
+	"block_id":                      "abcdefghij",
 	"acceptance_id":                 "abcdefghij",
 	"runActiveResponse agents_list": "001",
 	"deleteAgents agents_list":      "012", "deleteAgents older_than": "0s",
@@ -180,6 +181,7 @@ const policyBody = `{"name":"NEW","policy":{"actions":["agent:read"],"resources"
 
 // exampleBodies holds a valid body for each operation that takes one, except for ossec.conf.
 var exampleBodies = map[string]string{
+	"addBlock":             `{"ip":"203.0.113.9","agents":["001"],"duration":"1h","reason":"TEXT"}`,
 	"acceptKind":           `{"reason":"TEXT"}`,
 	"runCommand":           `{"secret":""}`,
 	"triageAlerts":         `{"action":"note","tickets":["t1.AAAA"],"text":"NEW"}`,

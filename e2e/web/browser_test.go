@@ -74,6 +74,8 @@ func everyView(b *tab) {
 		{"agents-empty", "/page/agents?q=wbe-01", "Similar names"},
 		{"agent", "/page/agents/001", "web-01 is active"},
 		{"groups", "/page/groups", "database"},
+		{"blocks", "/page/blocks", "Blocks"},
+		{"block-form", "/page/blocks/new?ip=203.0.113.9&agent=001", "Block an address"},
 		{"sources", "/page/sources", "Sources"},
 		{"coverage", "/page/coverage", "Coverage"},
 		{"rules", "/page/rules", "local_rules.xml"},

@@ -26,6 +26,7 @@ detection: {shell: {Image: /bin/odd-shell}, condition: shell}
 `
 
 // TestCoverage_AcrossAFailover follows two agents and an acceptance through the API, the web UI and the local socket.
+// The cluster also serves the test of blocks.
 func TestCoverage_AcrossAFailover(t *testing.T) {
 	t.Parallel()
 	c := e2e.StartElectionWith(t, apitest.Options{
@@ -63,8 +64,9 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 		})
 	}
 	const execve = `1:/var/log/audit/audit.log:type=SYSCALL msg=audit(1.0:2): exe="/bin/id" type=EXECVE msg=audit(1.0:2): argc=1 a0="id"`
-	connect(1, first, worker).Offer([]byte(execve))
-	connect(2, worker).Offer([]byte(`f:EventChannel:{"Message":"a","Event":"<Event><System><EventID>1</EventID>` +
+	moving, staying := connect(1, first, worker), connect(2, worker)
+	moving.Offer([]byte(execve))
+	staying.Offer([]byte(`f:EventChannel:{"Message":"a","Event":"<Event><System><EventID>1</EventID>` +
 		`<Channel>Microsoft-Windows-Sysmon/Operational</Channel></System></Event>"}`))
 	await("map[not-seen-yet:1 reported:1 unknown:1] []")
 
@@ -93,11 +95,14 @@ func TestCoverage_AcrossAFailover(t *testing.T) {
 	}
 
 	checkCoverageOfOneGroup(t, worker)
+	blockThroughThePage(t, worker)
 
 	first.Stop()
 	gap := "[{" + first.Name + " it isn't connected}]"
 	await("map[accepted:1 reported:1 unknown:1] " + gap)
 	awaitOverview(t, user, "The events that "+first.Name+" has received may be missing")
+
+	checkBlockAfterFailover(t, worker, moving, staying)
 
 	remote := ctl.NewRemote(apiclient.Cluster{API: apiOf(t, worker, apitest.Admin, apitest.AdminPassword)})
 	_, err := remote.RevokeKind(t.Context(), "lab", "processes")

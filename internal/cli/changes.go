@@ -36,6 +36,9 @@ var changes = map[string]change{
 	"coverage accept":    routine("Accept missing events"),
 	"coverage revoke":    routine("Revoke acceptance of missing events"),
 
+	"block":   routine("Block address"),
+	"unblock": routine("Lift block"),
+
 	"agents add":     routine("Add agent"),
 	"agents remove":  routine("Remove agents"),
 	"agents import":  routine("Import agents"),
@@ -103,7 +106,7 @@ var unrecorded = []string{
 	"alerts list", "alerts top", "alerts count", "alerts show", "alerts follow",
 	"alerts gaps list", "alerts verify", "alerts test", "alerts resend",
 	"alerts inbox", "alerts history", "silences list", "report",
-	"coverage show", "coverage rules", "coverage accepted",
+	"coverage show", "coverage rules", "coverage accepted", "blocks",
 	"agents list", "agents show", "agents setup", "agents data", "agents key", "groups list",
 	"vulnerabilities summary", "vulnerabilities show", "vulnerabilities cves", "vulnerabilities agents", "vulnerabilities list",
 	"vulnerabilities uncovered", "vulnerabilities accepted", "vulnerabilities feeds",

@@ -54,6 +54,9 @@ type root struct {
 	Status          statuscmd.Status         `cmd:"" group:"Daily use" help:"Show whether everything is well, on this node and in its cluster."`
 	Doctor          statuscmd.Doctor         `cmd:"" group:"Daily use" help:"Find problems, and say what to do about them. The exit code is 1 for warnings, 2 for errors."`
 	Alerts          alertcmd.Alerts          `cmd:"" group:"Daily use" help:"Search and follow alerts, test their delivery, and verify old ones."`
+	Block           responsecmd.Block        `cmd:"" group:"Daily use" help:"Block an address on agents for a time."`
+	Blocks          responsecmd.Blocks       `cmd:"" group:"Daily use" help:"List the blocks, or show each agent's answer to one."`
+	Unblock         responsecmd.Unblock      `cmd:"" group:"Daily use" help:"Lift the blocks of an address early."`
 	Agents          agentcmd.Agents          `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
 	Groups          agentcmd.Groups          `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
 	Vulnerabilities fleetcmd.Vulnerabilities `cmd:"" group:"Daily use" help:"Show what to upgrade first, and accept findings."`

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/agents/link/request"
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/agents/link/traffic"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/dropwatch"
 	"testudo/internal/feature/refusalwatch"
 	"testudo/internal/installation/agent"
@@ -48,7 +49,10 @@ type agentListener struct {
 // newListener opens the agents' port and the sockets through which local programs reach
 // agents. The function syslog returns the syslog ports, which the listener's status also
 // shows.
-func newListener(b *base, db *database, events events, watch *refusalwatch.Node, roles *roleSwitch, syslog func() []*syslogport.Port) (*agentListener, error) {
+func newListener(
+	b *base, db *database, events events, watch *refusalwatch.Node,
+	blocks *blocking.Node, roles *roleSwitch, syslog func() []*syslogport.Port,
+) (*agentListener, error) {
 	s := &agentListener{stage: stageListener}
 	if b.plan.Of(config.ListenerService).Mode == services.External {
 		s.show(snapshotOf("listener", statusview.ExternalOf(b.cfg.Home, config.ListenerService, "Agents connect to another program")))
@@ -60,13 +64,13 @@ func newListener(b *base, db *database, events events, watch *refusalwatch.Node,
 	if !b.plan.AcceptsAgents() {
 		return s, nil
 	}
-	if err := s.open(b, db, events, watch, roles); err != nil {
+	if err := s.open(b, db, events, watch, blocks, roles); err != nil {
 		return s, fmt.Errorf("serve agents: %w%s", err, listenerHint(err))
 	}
 	return s, nil
 }
 
-func (s *agentListener) open(b *base, db *database, events events, watch *refusalwatch.Node, roles *roleSwitch) (err error) {
+func (s *agentListener) open(b *base, db *database, events events, watch *refusalwatch.Node, blocks *blocking.Node, roles *roleSwitch) (err error) {
 	cfg, options, port := b.cfg, &b.cfg.Remote.Options, listenerConfig(b)
 	var keys *localcmd.KeyRequests // asks an external enrolment for the keys of unknown agents
 	if !cfg.CanEnrol() {
@@ -90,6 +94,7 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 		db.moves.requests = requests
 	}
 	watch.Port, watch.Ask = s.listener, requests.AskQuietly
+	blocks.Port, blocks.Ask = s.listener, requests.AskQuietly
 	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
 	if db.watcher != nil {
 		pushing.Changes = db.watcher.Follow()
@@ -128,13 +133,14 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 	s.run("shared files to agents", s.files.Run)
 	s.run("requests to agents", s.server.Run)
 	s.run("signs of life of agents", watch.Run)
+	s.run("restarts of blocking agents", blocks.Run)
 	s.watchDrops(b, dropwatch.Agents{All: s.listener.Activities, Ask: requests.AskQuietly}, roles)
 	if keys != nil {
 		s.run("requests for keys", keys.Run)
 	}
 	// Add the port's task last, so that it stops first: agents are then disconnected before
 	// the tasks that serve them stop.
-	s.run("agents' port", func(ctx context.Context) error { return s.listener.Run(ctx, handler, events) })
+	s.run("agents' port", func(ctx context.Context) error { return s.listener.Run(ctx, handler, blocks.Tap(events)) })
 	return nil
 }
 

@@ -74,6 +74,7 @@ var masterParts = []partBuilder{
 	(*roleRunner).masterSources,
 	(*roleRunner).masterCoverage,
 	(*roleRunner).masterPosture,
+	(*roleRunner).masterBlocks,
 
 	// The cluster.
 	(*roleRunner).masterHealth,

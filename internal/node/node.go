@@ -27,6 +27,7 @@ import (
 	"testudo/internal/analysis/spool"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/cluster/exchange/balance"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/departure"
 	"testudo/internal/feature/mounted"
@@ -249,6 +250,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		uptime:      uptime.record,
 		heartbeat:   heartbeats.sender,
 		refusals:    newRefusalWatch(b),
+		blocks:      blocking.NewNode(b.guard),
 
 		// Late: these use n.listen, n.drain, n.analysis, n.gate and n.local, which are built later.
 		whyTurnsAway:   func() string { return n.listen.whyTurnsAway() },
@@ -315,7 +317,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	n.add(newAgentless(b, events))
 
 	syslog := func() []*syslogport.Port { return n.syslog.ports.servers() } // Late: n.syslog is built later
-	n.listen, err = newListener(b, n.db, events, n.runner.refusals, roles, syslog)
+	n.listen, err = newListener(b, n.db, events, n.runner.refusals, n.runner.blocks, roles, syslog)
 	n.add(n.listen)
 	if err != nil {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/link/listener"
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
@@ -59,7 +60,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 		Relay:    roles.relayResponse,
 		Guard:    b.guard,
 		Publish: func(lines string) {
-			if err := groups.WriteCommands(b.home, lines); err != nil {
+			if err := groups.WriteCommands(b.home, lines+block.CommandLines()); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
 			}
 		},

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/cluster/exchange/nodeinfo"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/departure"
 	"testudo/internal/feature/feedsync"
@@ -145,6 +146,7 @@ type roleServices struct {
 	senders     ingesttoken.Node
 	feeds       *feedsync.Store
 	refusals    *refusalwatch.Node
+	blocks      *blocking.Node
 	backups     *dailybackup.Keeper // may be nil
 	uptime      *outage.Uptime      // may be nil
 	heartbeat   *heartbeat.Sender

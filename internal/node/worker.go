@@ -64,6 +64,7 @@ var workerParts = []partBuilder{
 	(*roleRunner).workerPruning,
 	(*roleRunner).workerSources,
 	(*roleRunner).workerCoverage,
+	(*roleRunner).workerBlocks,
 
 	// The cluster.
 	(*roleRunner).workerHealth,

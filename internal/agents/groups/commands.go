@@ -57,6 +57,15 @@ func WriteCommands(home confine.Dir, lines string) error {
 	return nil
 }
 
+// HasCommands reports whether etc/shared/ar.conf has the given lines, one after the other.
+func HasCommands(home confine.Dir, lines string) (bool, error) {
+	text, err := readIfExists(home, path.Join(layout.SharedDir, arConf))
+	if err != nil {
+		return false, fmt.Errorf("read the agents' commands: %w", err)
+	}
+	return strings.Contains(text, lines), nil
+}
+
 // readIfExists returns the content of a file, or "" if there is no such file.
 func readIfExists(home confine.Dir, name string) (string, error) {
 	text, err := fs.ReadFile(home.FS(), name)

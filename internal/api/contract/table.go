@@ -3509,6 +3509,92 @@ var operations = []*Operation{
 		Actions: []string{"agent:modify_group", "vulnerability:read", "syscollector:read"},
 	},
 	{
+		ID:     "listBlocks",
+		Method: "GET",
+		Path:   "/blocks",
+		Tag:    "Blocks",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "offset", In: "query", Schema: Schema{Type: "integer", Default: "0", Minimum: Bound{true, 0}}},
+			{Name: "limit", In: "query", Schema: Schema{Type: "integer", Default: "500", Minimum: Bound{true, 1}, Maximum: Bound{true, 100000}}},
+			{Name: "ip", In: "query", Schema: Schema{Type: "string"}},
+			{Name: "active", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.blocks", Function: "get_blocks", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "offset", From: "offset"},
+				{Name: "limit", From: "limit"},
+				{Name: "ip", From: "ip"},
+				{Name: "active", From: "active"},
+			}},
+		},
+		Actions: []string{"agent:read"},
+	},
+	{
+		ID:     "addBlock",
+		Method: "POST",
+		Path:   "/blocks",
+		Tag:    "Blocks",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Body: &Body{Required: true, ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
+			{Name: "ip", Required: true, Schema: Schema{Type: "string"}},
+			{Name: "agents", Schema: Schema{Type: "array", Items: &Schema{Type: "string"}}},
+			{Name: "group", Schema: Schema{Type: "string"}},
+			{Name: "all", Schema: Schema{Type: "boolean"}},
+			{Name: "duration", Schema: Schema{Type: "string"}},
+			{Name: "reason", Required: true, Schema: Schema{Type: "string"}},
+		}}},
+		Calls: []Call{
+			{Module: "testudo.blocks", Function: "add_block", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "ip", FromBody: "ip"},
+				{Name: "agents", FromBody: "agents"},
+				{Name: "group", FromBody: "group"},
+				{Name: "all", FromBody: "all"},
+				{Name: "duration", FromBody: "duration"},
+				{Name: "reason", FromBody: "reason"},
+			}},
+		},
+		Actions: []string{"agent:block", "agent:read"},
+	},
+	{
+		ID:     "getBlock",
+		Method: "GET",
+		Path:   "/blocks/{block_id}",
+		Tag:    "Blocks",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "block_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.blocks", Function: "get_block", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "block_id", From: "block_id"},
+			}},
+		},
+		Actions: []string{"agent:read"},
+	},
+	{
+		ID:     "liftBlock",
+		Method: "DELETE",
+		Path:   "/blocks/{block_id}",
+		Tag:    "Blocks",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "block_id", In: "path", Required: true, Schema: Schema{Type: "string", Format: "alphanumeric"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.blocks", Function: "lift_block", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "block_id", From: "block_id"},
+			}},
+		},
+		Actions: []string{"agent:block", "agent:read"},
+	},
+	{
 		ID:     "getCoverage",
 		Method: "GET",
 		Path:   "/coverage",
@@ -5986,6 +6072,7 @@ var operations = []*Operation{
 
 var actions = []Action{
 	{"active-response:command", "Run active response commands on agents", []string{"agent:id", "agent:group"}},
+	{"agent:block", "Block addresses on agents, and lift the blocks. It follows active-response:command", []string{"agent:id", "agent:group"}},
 	{"agent:create", "Register agents", []string{"*:*"}},
 	{"agent:read", "Read agents, their keys, configuration, statistics and alerts", []string{"agent:id", "agent:group"}},
 	{"agent:read_key", "Read the keys of agents. It follows agent:read, except in the role analyst", []string{"agent:id", "agent:group"}},

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/webui/clusterview"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
@@ -78,6 +79,7 @@ func fullRegistry(t *testing.T) *dapi.Registry {
 		alertsearch.Functions{},
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
+		new(blocking.Master),
 		new(coveragewatch.Master),
 		new(posture.Service),
 		new(inbox.Store),

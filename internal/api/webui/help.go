@@ -22,6 +22,7 @@ var helpTopics = map[string]string{
 	"Groups":          helpPath("agents.md#put-agents-into-groups"),
 	"Sources":         helpPath("get-logs-in.md#watch-your-sources"),
 	"Coverage":        helpPath("coverage.md"),
+	"Blocks":          helpPath("active-response.md"),
 	"Rules":           helpPath("writing-rules.md"),
 	"Nodes":           helpPath("page.md#check-the-nodes"),
 	"Report":          helpPath("reference/report.md"),

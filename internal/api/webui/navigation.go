@@ -21,6 +21,7 @@ var sections = []struct {
 }{
 	{"", link{"Overview", "/"}, readsAgents},
 	{"", link{"Alerts", "/page/alerts"}, readsAgents},
+	{"", link{"Blocks", "/page/blocks"}, readsAgents},
 	{"", link{"Vulnerabilities", "/page/vulnerabilities"}, readsFindings},
 	{"", link{"Report", "/page/report"}, readsAgents},
 	{"Hosts", link{"Agents", "/page/agents"}, readsAgents},

@@ -19,6 +19,8 @@ var formOperations = map[string]string{
 	"POST /page/vulnerabilities/accept":      "acceptFindings",
 	"POST /page/vulnerabilities/revoke":      "revokeAcceptance",
 	"POST /page/sources/{id}/accept":         "acceptSource",
+	"POST /page/blocks/new":                  "addBlock",
+	"POST /page/blocks/{id}/lift":            "liftBlock",
 	"POST /page/coverage/accept":             "acceptKind",
 	"POST /page/coverage/revoke":             "revokeKind",
 	"POST /page/silence/{node}/{position}":   "addSilence",

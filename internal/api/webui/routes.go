@@ -61,6 +61,12 @@ func (h *Handler) views() []view {
 
 		{pattern: "GET /page/report", section: "Report", isCostly: true, serve: h.periodReport},
 
+		{pattern: "GET /page/blocks", section: "Blocks", serve: h.blocks},
+		{pattern: "GET /page/blocks/new", section: "Blocks", repeats: "agent", serve: h.newBlock},
+		{pattern: "POST /page/blocks/new", section: "Blocks", maxForm: maxForm, serve: h.newBlock},
+		{pattern: "GET /page/blocks/{id}", section: "Blocks", serve: h.block},
+		{pattern: "POST /page/blocks/{id}/lift", section: "Blocks", serve: h.liftBlock},
+
 		{pattern: "GET /page/sources", section: "Sources", serve: h.sources},
 		{pattern: "POST /page/sources/{id}/accept", section: "Sources", serve: h.acceptSource},
 		{pattern: "GET /page/coverage", section: "Coverage", serve: h.coverage},

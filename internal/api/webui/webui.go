@@ -164,9 +164,10 @@ type view struct {
 	// sharesUpdates lets users with the same permissions share the view's rendered updates.
 	// Such a view must not redirect an update, and its data-live parts must not contain a POST form.
 	sharesUpdates bool
-	isCostly      bool  // an open page doesn't repeat the view after a failure, unless the master was absent
-	maxForm       int64 // replaces the default limit of a POST's body
-	keepsDraft    bool  // the form has a user's text, and is shown again after any failure
+	isCostly      bool   // an open page doesn't repeat the view after a failure, unless the master was absent
+	maxForm       int64  // replaces the default limit of a POST's body
+	keepsDraft    bool   // the form has a user's text, and is shown again after any failure
+	repeats       string // a further parameter that may occur more than once
 	// serve returns the content. An error is shown as a page of its own; see explain.
 	serve func(*request) (content, error)
 }
@@ -203,7 +204,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 	}
 	h.renew(w, r) // only after the limit check: each replay of an old cookie makes the master sign a token
 	for name, values := range r.URL.Query() {
-		if len(values) > 1 && name != "only" && name != "without" { // a view would ignore all values but the first
+		if len(values) > 1 && name != "only" && name != "without" && name != v.repeats { // a view would ignore all values but the first
 			h.showProblem(w, r, v, badFilter("The address has the parameter “"+name+"” more than once."))
 			return
 		}

@@ -19,6 +19,7 @@ import (
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/feature/alertcoverage"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/confighistory"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/feedsync"
@@ -56,6 +57,7 @@ func All() ledger.Declarations {
 		coveragewatch.Table,
 		coveragewatch.AcceptedTable,
 		posture.Table,
+		blocking.Table,
 		healthalert.Table,
 		healthalert.OwnTable,
 		agentdrops.Table,

@@ -159,6 +159,10 @@ const (
 	UnknownAcceptance Code = 2097 // no acceptance has this id
 	InvalidQuestion   Code = 2098 // a question about the fleet has a wrong argument
 
+	InvalidBlock      Code = 2190 // a request about a block has a wrong argument
+	UnknownBlock      Code = 2191 // no block has this id
+	AddressNotBlocked Code = 2192 // the address is protected, or agents can take no block
+
 	InvalidCoverage Code = 2170 // a request about coverage has a wrong argument
 	NotAccepted     Code = 2171 // the group has no acceptance of this kind of events
 	NoScanner       Code = 8090 // scanning for vulnerabilities is off

@@ -158,6 +158,10 @@ var apiCodes = map[Code]definition{
 	UnknownAcceptance: {ClassBadRequest, "The acceptance doesn't exist", "Take the ID from the list of acceptances."},
 	InvalidQuestion:   {ClassBadRequest, "The question about the fleet is invalid", "Correct or remove the argument that the message names."},
 
+	InvalidBlock:      {ClassBadRequest, "The request about a block is invalid", "Correct the argument that the message names."},
+	UnknownBlock:      {ClassNotFound, "There is no such block", "'testudo blocks' lists the blocks."},
+	AddressNotBlocked: {ClassBadRequest, "The block is refused", "Check the address, or remove the obstacle that the message names."},
+
 	InvalidCoverage: {ClassBadRequest, "The request about coverage is invalid", "Correct the argument that the message names."},
 	NotAccepted:     {ClassBadRequest, "This kind of events isn't accepted for the group", "'testudo coverage accepted' lists the acceptances."},
 	NoScanner: {

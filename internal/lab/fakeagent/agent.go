@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -14,11 +15,12 @@ import (
 // Agent is a simulated agent. Create it with New and connect it with Run. Offer may be
 // called at any time to queue events.
 type Agent struct {
-	c       Config
-	key     *envelope.Key
-	out     outbox
-	counter envelope.Counter // owned by the sending goroutine
-	shared  atomic.Pointer[sharedSums]
+	c        Config
+	key      *envelope.Key
+	out      outbox
+	counter  envelope.Counter // owned by the sending goroutine
+	shared   atomic.Pointer[sharedSums]
+	firewall firewall
 
 	// The fields below are owned by Run.
 	started   bool      // the "Agent started" event has been sent
@@ -36,6 +38,7 @@ func New(c Config) (*Agent, error) {
 		a.counter.Global = uint32(time.Now().Unix())
 	}
 	a.out.limit = c.Buffer
+	a.firewall = firewall{isWindows: strings.Contains(c.System, "Windows"), isBroken: c.LacksFirewall, offer: a.Offer}
 	a.shared.Store(sumsOf(c.Merged))
 	return a, nil
 }
@@ -74,6 +77,7 @@ var ErrRefused = errors.New("the node refused the agent")
 // Run keeps the agent connected until ctx ends. It then sends the queued events, for at
 // most Config.LeaveTime, followed by a shutdown message.
 func (a *Agent) Run(ctx context.Context) {
+	defer a.firewall.reset()
 	for at, failed := 0, 0; ctx.Err() == nil; {
 		server := a.c.Servers[at]
 		began := time.Now()
@@ -163,6 +167,7 @@ func (a *Agent) serve(ctx context.Context, l *link) error {
 	l.tasks.Wait()
 	if how == restart {
 		a.started, a.keepalive = false, time.Time{}
+		a.firewall.reset()
 	}
 	if how != keepOpen {
 		return nil

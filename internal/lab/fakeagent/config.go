@@ -1,6 +1,6 @@
 // Package fakeagent simulates the network side of a Wazuh 4.7.5 agent. It connects over TCP
 // or UDP, announces its start, sends keep-alives and queued events, receives the shared
-// configuration, answers requests, and fails over to the next server.
+// configuration, answers requests, blocks addresses, and fails over to the next server.
 //
 // It is used by simulations, benchmarks and tests, and doesn't collect logs.
 package fakeagent
@@ -50,6 +50,9 @@ type Config struct {
 	// Command, if not nil, receives the node's commands for the agent's modules, such as
 	// "fim_file dbsync no_data {...}". It must not block.
 	Command func(text string)
+
+	// LacksFirewall makes each block fail, as without iptables, or with Windows' firewall turned off.
+	LacksFirewall bool
 
 	Dialer  *net.Dialer // default: a 10 s timeout
 	Watcher Watcher     // may be nil

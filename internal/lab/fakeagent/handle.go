@@ -38,6 +38,7 @@ func (l *link) handle(m envelope.Message) error {
 	case "force_reconnect":
 		l.a.out.end(reconnect)
 	case "execd":
+		l.a.firewall.run(rest, l.a.shared.Load().commands)
 		if bytes.Contains(rest, []byte("restart-wazuh")) || bytes.Contains(rest, []byte("restart-ossec")) {
 			l.a.out.end(restart)
 		}

@@ -11,10 +11,11 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// sharedSums holds the MD5 sums of the shared configuration that keep-alives report.
+// sharedSums holds the MD5 sums of the shared configuration that keep-alives report, and its commands.
 type sharedSums struct {
-	merged string // sum of merged.mg, the bundle of shared files; "x" if there is none
-	config string // sum of the agent.conf inside it; "" if there is none
+	merged   string // sum of merged.mg, the bundle of shared files; "x" if there is none
+	config   string // sum of the agent.conf inside it; "" if there is none
+	commands string // the ar.conf inside it
 }
 
 // sumsOf returns the sums of a merged.mg with the given content, which is nil if there is no such file.
@@ -27,7 +28,7 @@ func sumsOf(merged []byte) *sharedSums {
 	return p.currentSums()
 }
 
-// push is a file being received from the node. Only its checksums are kept.
+// push is a file being received from the node. Only its checksums and its ar.conf are kept.
 type push struct {
 	name, sum string
 	whole     hash.Hash
@@ -37,7 +38,9 @@ type push struct {
 	header []byte    // incomplete header of the next part
 	left   int       // bytes remaining in the current part
 	config hash.Hash // hash of agent.conf; nil until that part begins
-	inside bool      // the current part is agent.conf
+	part   string    // name of the current part
+
+	commands []byte // the start of ar.conf
 }
 
 // newPush starts receiving a file. text is the node's announcement of it: "file SUM
@@ -47,16 +50,22 @@ func newPush(text string) *push {
 	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // the protocol prescribes this hash
 }
 
-// maxPartHeader limits the length of a buffered part header.
-const maxPartHeader = 4096
+// Limits of what a push buffers, in bytes.
+const (
+	maxPartHeader = 4096
+	maxCommands   = 16 << 10
+)
 
 func (p *push) add(content []byte) {
 	_, _ = p.whole.Write(content) // never fails
 	for len(content) > 0 {
 		if p.left > 0 {
 			n := min(p.left, len(content))
-			if p.inside {
+			switch p.part {
+			case "agent.conf":
 				_, _ = p.config.Write(content[:n])
+			case "ar.conf":
+				p.commands = append(p.commands, content[:min(n, maxCommands-len(p.commands))]...)
 			}
 			p.left -= n
 			content = content[n:]
@@ -81,8 +90,8 @@ func (p *push) startPart(header string) {
 	if err != nil || n < 0 || !strings.HasPrefix(size, "!") {
 		return // not a part header, such as the comment in the first line
 	}
-	p.left, p.inside = n, name == "agent.conf"
-	if p.inside {
+	p.left, p.part = n, name
+	if name == "agent.conf" {
 		p.config = md5.New() //nolint:gosec // the protocol prescribes this hash
 	}
 }
@@ -98,7 +107,7 @@ func (p *push) sums() *sharedSums {
 
 // currentSums returns the checksums of the content so far.
 func (p *push) currentSums() *sharedSums {
-	s := &sharedSums{merged: hex.EncodeToString(p.whole.Sum(nil))}
+	s := &sharedSums{merged: hex.EncodeToString(p.whole.Sum(nil)), commands: string(p.commands)}
 	if p.config != nil {
 		s.config = hex.EncodeToString(p.config.Sum(nil))
 	}

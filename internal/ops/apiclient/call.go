@@ -11,6 +11,7 @@ import (
 
 	"testudo/api/client"
 	"testudo/internal/analysis/coverage"
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/contract"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
@@ -21,6 +22,9 @@ import (
 // utcOffset matches a date as the API writes it. Package ctl ends dates with "Z".
 var utcOffset = lazyregexp.New(`("\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)\+00:00"`)
 
+// ownFormats lists the modules whose answers aren't in Wazuh's format.
+var ownFormats = []string{fleetapi.Module, inbox.Module, coverage.Module, block.Module}
+
 // Call implements ctl.Remote. It sends the request that makes the node call the operation's
 // function with args.
 func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args) (ctl.Outcome, error) {
@@ -29,8 +33,7 @@ func (c Cluster) Call(ctx context.Context, op *contract.Operation, args ctl.Args
 		return ctl.Outcome{}, err
 	}
 	text, err := r.send(ctx, c.API, op)
-	module := op.Calls[0].Module
-	if err != nil || module == fleetapi.Module || module == inbox.Module || module == coverage.Module {
+	if err != nil || slices.Contains(ownFormats, op.Calls[0].Module) {
 		return ctl.Outcome{Body: text}, err
 	}
 	return decodeOutcome(op, text)

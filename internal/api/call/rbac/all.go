@@ -52,3 +52,10 @@ func (p Permissions) ForKeys() Permissions {
 	const read = "agent:read"
 	return p.Inherit(ReadKey, read).Inherit(read, ReadKey)
 }
+
+// Block is the action of blocking addresses on agents, and of lifting the blocks. Wazuh's default policies lack
+// it, so it follows active-response:command unless a policy names it.
+const Block = "agent:block"
+
+// ForBlocks returns the permissions that decide on Block.
+func (p Permissions) ForBlocks() Permissions { return p.Inherit(Block, "active-response:command") }

@@ -17,6 +17,7 @@ type Host struct {
 	Added        int64  // Unix time of its enrolment
 	Platform     string // such as "ubuntu" or "windows"; "" if it is unknown
 	IsLinux      bool
+	Version      string // such as "Wazuh v4.14.7"; "" if it is unknown
 }
 
 // Hosts returns all agents but the manager, by id. It doesn't check permissions.
@@ -29,9 +30,10 @@ func (a *API) Hosts(ctx context.Context) ([]Host, error) {
 	}
 	presence := a.presenceReader()
 	columns := presence.columns(groupsColumn) +
-		", connection_status <> 'never_connected', date_add, ifnull(os_platform, ''), ifnull(os_uname LIKE 'Linux%', 0)"
+		", connection_status <> 'never_connected', date_add, ifnull(os_platform, ''), ifnull(os_uname LIKE 'Linux%', 0), " +
+		"substr(ifnull(version, ''), 1, 40)"
 	var hosts []Host
-	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 10}, func(r Row) error {
+	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 11}, func(r Row) error {
 		h := Host{
 			ID:           agent.ID(r.Int64(0)),
 			Presence:     presence.read(r),
@@ -39,6 +41,7 @@ func (a *API) Hosts(ctx context.Context) ([]Host, error) {
 			Added:        r.Int64(7),
 			Platform:     presence.text(r, 8),
 			IsLinux:      r.Int64(9) != 0,
+			Version:      presence.text(r, 10),
 		}
 		if !r.Null(5) {
 			h.Groups = strings.Split(presence.text(r, 5), ",")

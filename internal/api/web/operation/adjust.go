@@ -17,6 +17,7 @@ import (
 // adjustments maps API functions to extra steps that validate or complete their arguments,
 // where the contract alone can't express the rules.
 var adjustments = map[string]func(b *binder, args *result.Object) error{
+	"testudo.blocks.add_block":                 addClient,
 	"wazuh.agent.add_agent":                    completeNewAgent,
 	"wazuh.agent.delete_agents":                guardAgentChange,
 	"wazuh.agent.get_agent_config":             checkConfiguration,
@@ -202,5 +203,13 @@ func addDefaultSettings(b *binder, args *result.Object) error {
 // addHome makes the path of a daemon's state file absolute, as a Wazuh node needs it.
 func addHome(b *binder, args *result.Object) error {
 	set(args, "filename", quote(filepath.Join("/", b.home, unquote(args.Get("filename")))))
+	return nil
+}
+
+// addClient passes the user's address, so that no user blocks it.
+func addClient(b *binder, args *result.Object) error {
+	if b.who.Address.IsValid() {
+		set(args, "client", quote(b.who.Address.String()))
+	}
 	return nil
 }

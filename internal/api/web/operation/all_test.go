@@ -22,6 +22,7 @@ import (
 	"testudo/internal/api/functions/posture"
 	"testudo/internal/api/functions/rulesetapi"
 	"testudo/internal/api/functions/securityapi"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/node/remotectl"
@@ -45,6 +46,7 @@ func allFunctions() map[string]dapi.Function {
 		auth.New(auth.Config{}),
 		remotectl.New(nil, nil, nil),
 		new(sourcewatch.Master),
+		new(blocking.Master),
 		new(coveragewatch.Master),
 		new(posture.Service),
 		(*inbox.Store)(nil),

@@ -41,6 +41,8 @@ var changes = map[string]audit.Change{
 	"upgradeAgents":         routine("Upgrade agents"),
 	"upgradeAgentsCustom":   routine("Upgrade agents"),
 	"runActiveResponse":     routine("Run active response"),
+	"addBlock":              routine("Block address"),
+	"liftBlock":             routine("Lift block"),
 	"runRootcheck":          routine("Start rootcheck scan"),
 	"clearRootcheck":        routine("Clear rootcheck results"),
 	"clearAllRootcheck":     routine("Clear rootcheck results"),

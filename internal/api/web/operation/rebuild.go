@@ -36,6 +36,7 @@ var origins = sync.OnceValue(func() map[string][]origin {
 
 // adjusted lists the arguments that the adjustments add to those of the contract.
 var adjusted = map[string][]string{
+	"testudo.blocks.add_block":              {"client"},
 	"wazuh.agent.add_agent":                 {"agent_id", "force"},
 	"wazuh.security.update_security_config": {"updated_config"},
 }
