@@ -143,12 +143,12 @@ func photographBoth(b *tab, name string) {
 }
 
 func findBreakIn(b *tab, noise int) {
-	const row = `[id="group/100300/002"]`
+	const row = "#alerts tbody tr:first-child"
 	b.open("/page/alerts")
 	b.until("document.activeElement.name === 'name'")
 	b.press(apitest.Admin + kb.Tab + apitest.AdminPassword + kb.Enter)
 	b.searched(fmt.Sprintf("%d,001 alerts of level 7 and up", noise/1000))
-	b.sees(row, "Rare")
+	b.sees(row, "Root logged in")
 	b.illustrate("page")
 	photographBoth(b, "break-in-groups")
 	if b.evaluate(fmt.Sprintf("scrollY === 0 && document.querySelector(%q).getBoundingClientRect().bottom <= innerHeight", row)) != "true" {
@@ -185,7 +185,7 @@ func searchForBreakIn(b *tab) {
 
 // dragOverChart drags over the first 45 % of the day, which end before the noise begins.
 func dragOverChart(b *tab) {
-	b.open("/page/alerts?level=0")
+	b.open("/page/alerts?level=0&view=groups")
 	b.until("!document.querySelector('progress')")
 	box := runAction(b, chromedp.Evaluate[[3]float64]("{ const box = document.querySelector('#chart svg').getBoundingClientRect(); [box.x, box.y, box.width] }"))
 	mouse := func(kind input.DispatchMouseEventType, share float64) {
@@ -212,7 +212,7 @@ func leaveOutNoise(b *tab) {
 	b.click(`tr:last-child [title="Only this srcip"]`)
 	b.searched("1 alert of level 7 and up")
 	b.sees("#alerts", "hides 2 of the matches")
-	b.click(".help summary")
+	b.click("#filters summary")
 	photographBoth(b, "break-in-help")
 }
 

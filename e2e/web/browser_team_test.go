@@ -65,9 +65,10 @@ func (b *tab) reloadUntil(path, selector, text string) {
 func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 	t.Parallel()
 	const (
-		ofWeb   = "/page/alerts?agent=web-01&state=open"
-		breakIn = `tr[id="group/40112/001"]`
-		note    = "Root came from abroad. " + hostile
+		ofWeb    = "/page/alerts?agent=web-01&state=open"
+		breakIn  = `tr[id="group/40112/001"]`
+		incident = "tr.incident:first-child"
+		note     = "Root came from abroad. " + hostile
 
 		beginNote = "n" + kb.Backspace // unlike a keyboard, chromedp types the letter although the page has taken the key
 	)
@@ -80,11 +81,12 @@ func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 	first.step("one takes it, and writes a note", func() {
 		b := first
 		b.signOn("analyst-1", "/page/alerts")
-		b.reloadUntil("/page/alerts", breakIn+":first-child", "203.0.113.7")
+		b.reloadUntil("/page/alerts", incident, "Possible break-in on web-01")
+		b.until("document.querySelector('" + incident + "').getBoundingClientRect().top <= 250 && !inbox.offsetParent")
 		b.press("gt")
-		b.sees(breakIn, "Taken by sso:analyst-1")
+		b.sees(incident, "Taken by sso:analyst-1")
 		b.press(beginNote + note + kb.Tab + kb.Tab + kb.Enter)
-		b.sees(breakIn, note)
+		b.sees(incident, note)
 		b.until("!window.pwned")
 		checkBothLayouts(b, "inbox")
 	})
@@ -103,10 +105,11 @@ func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 		b.until("!document.querySelector('" + breakIn + "')")
 	})
 	b.step("several at once empty the inbox", func() {
-		b.click("#tick-all")
+		b.press("gx")
+		b.evaluate("ticks().every((box) => box.checked) || tickAll.click()")
 		b.press("c")
 		b.sees("#alerts", "No open alert")
-		b.click(`.states a[href*="closed"]`)
+		b.click(`[aria-label=State] a[href*="closed"]`)
 		b.sees(breakIn, "Dealt with: Host rebuilt")
 		checkBothLayouts(b, "inbox-closed")
 	})

@@ -148,7 +148,7 @@ func tryFilters(b *tab) {
 	b.press("group:web sign*" + kb.Enter)
 	b.sees("#summary", "1 alert of level 7 and up")
 	b.evaluate("document.querySelector('[name=level]').value = '0'")
-	b.click(".filters button")
+	b.click(".finder button")
 	b.sees("#summary", "2 alerts in the last 24 hours")
 	b.click(`a[title="Only rule 100100"]`)
 	b.sees("#summary", "1 alert in")

@@ -1,4 +1,4 @@
-// Keys for the inbox. They press the form's buttons: for the ticked groups, or else for the row
+// Keys for the inbox. They press the form's buttons: for the ticked rows, or else for the row
 // that has the focus. This script runs after page.js, and uses its helpers.
 'use strict';
 
@@ -13,7 +13,7 @@ function countTicked() {
   if (!tickAll) return;
   const count = ticked().length;
   document.querySelector('#ticked').textContent = count ? `${count} ticked` : '';
-  tickAll.textContent = count ? 'Tick none' : 'Tick all';
+  tickAll.textContent = count === ticks().length ? 'Tick none' : 'Tick all';
 }
 
 // chooseRow ticks the row of an element unless others are ticked, and reports whether a group is chosen.
@@ -56,7 +56,7 @@ inbox?.addEventListener('submit', (event) => {
 if (tickAll) {
   tickAll.hidden = false;
   tickAll.addEventListener('click', () => {
-    const checked = ticked().length === 0;
+    const checked = ticked().length < ticks().length;
     for (const box of ticks()) box.checked = checked;
     countTicked();
   });
