@@ -299,3 +299,37 @@ func TestTitleOf(t *testing.T) {
 		}
 	}
 }
+
+// BenchmarkFold asks for the rows of 500,000 open alerts of a week. A fifth of them are in 4,000 groups
+// from level 7, and there is a high alert every six hours.
+func BenchmarkFold(b *testing.B) {
+	const alerts, days, hosts = 500_000, 7, 200
+	w := newInboxWorld(b, "a")
+	for day := range days {
+		list := make([]happening, alerts/days)
+		for i := range list {
+			rule := i / hosts % 100
+			list[i] = happening{
+				minute: (i*1440)/len(list) - 1440*day, rule: 1 + rule, level: 3 + when(rule%5 == 0, 7), host: 1 + i%hosts,
+				address: fmt.Sprintf("198.51.%d.%d", i%7, i%251), account: fmt.Sprint("user", i%97),
+			}
+			if i%(len(list)/4) == 1 {
+				list[i].rule, list[i].level = 200+i%3, High
+			}
+		}
+		w.nodes[0].happen(2+day, list...)
+		w.nodes[0].compress(daysAgo(2 + day))
+	}
+	w.nodes[0].index()
+	for name, q := range map[string]Query{
+		"count":    {Count: true},
+		"overview": {State: inbox.Open, Level: Medium, Fold: &Fold{Rows: 5, Level: High}},
+		"inbox":    {State: inbox.Open, Level: Medium, Fold: &Fold{Rows: 50}, Bars: 100},
+	} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				w.ask(admin, q)
+			}
+		})
+	}
+}
