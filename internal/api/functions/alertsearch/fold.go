@@ -65,6 +65,7 @@ func (c *Cluster) searchFolded(ctx context.Context, who User, q Query, view inbo
 	}
 	found := new(*c.searchInbox(ctx, who, q, view))
 	found.Progress = (1 + found.Progress) / 2
+	found.Took += plan.took
 	groups := found.Groups
 	found.Groups = nil
 	if !found.Done {
@@ -100,6 +101,7 @@ type incidentSearch struct {
 	isPruned  bool
 
 	progress float64
+	took     time.Duration
 	cuts     []cut
 	notes    []string
 }
@@ -146,6 +148,7 @@ func (s *incidentSearch) ask(ctx context.Context, r *request) (all traces, isDon
 	var answered []Node
 	isDone = true
 	s.progress = 1
+	before := s.took
 	for _, p := range s.cluster.askAll(ctx, s.who, s.nodes, r) {
 		if p.err != nil {
 			continue
@@ -153,6 +156,7 @@ func (s *incidentSearch) ask(ctx context.Context, r *request) (all traces, isDon
 		answered = append(answered, p.node)
 		isDone = isDone && p.Done
 		s.progress = min(s.progress, p.Progress)
+		s.took = max(s.took, before+p.Took)
 		s.isPruned = s.isPruned || p.Pruned
 		if !p.Oldest.IsZero() && isBefore(p.Oldest, s.oldest) {
 			s.oldest = p.Oldest

@@ -257,7 +257,9 @@ func TestFold_EndedProblemsNeedNoAction(t *testing.T) {
 	if rows := w.wantRows(admin, inbox.Open, "rule 181@0*1"); rows[0].Title != "d began" {
 		t.Errorf("title %q", rows[0].Title)
 	}
-	w.nodes[1].happen(2, health(2, 182, "ended", "d", 0))
+	takeover := health(1, 183, "happened", "b", 1)
+	takeover.data = strings.Replace(takeover.data, "node-down", "new-master", 1)
+	w.nodes[1].happen(2, takeover, health(2, 182, "ended", "d", 0))
 	w.wantRows(admin, inbox.Open, "")
 	w.nodes[1].happen(2, health(3, 181, "began", "d", 3))
 	w.wantRows(admin, inbox.Open, "rule 181@0*1")

@@ -111,6 +111,9 @@ func (j *job) searchFiles(ctx context.Context) {
 	r := j.tally.request
 	j.checkFiles()
 	if r.Trace != nil {
+		if r.Level > 0 && !r.Archives {
+			j.scan.levels = &j.store.levels
+		}
 		j.scan.run(ctx)
 	}
 	if r.Rows > 0 || r.readsAll() {

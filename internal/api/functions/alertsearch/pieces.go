@@ -179,7 +179,11 @@ func (j *job) foldGroups(ctx context.Context) nodeGroups {
 	var latest []*Row
 	for i := range out.List {
 		g := &out.List[i].Group
+		g.Bars = [GroupBars]int{}
 		r.fill(g)
+		if !r.mayBeListed(g) { // it only counts, so it needs no ticket
+			g.Seen.Spans = nil
+		}
 		if mayWiden {
 			g.Seen.Spans = widen(g.Seen.Spans, max(maxFoldedSpans/len(out.List), 1))
 		}
@@ -215,13 +219,16 @@ type briefReader struct {
 	blocks  map[*memberBlock]bool // the packed ones
 	found   map[briefKey]*brief
 	ofRule  map[int]*brief
+	levels  map[int]int // the highest of each rule
 }
 
 // readGroups reads one line of each rule, then the urgent groups, and then the rules with the fewest alerts.
 func (r *briefReader) readGroups(ctx context.Context, list []nodeGroup) {
 	r.ofRule = map[int]*brief{}
+	r.levels = map[int]int{}
 	examples := map[int]*Row{}
 	for i := range list {
+		r.levels[list[i].Rule] = max(r.levels[list[i].Rule], list[i].Level)
 		if g := &list[i]; examples[g.Rule] == nil {
 			examples[g.Rule] = &g.Latest
 			r.want(&g.Latest, nil)
@@ -238,7 +245,7 @@ func (r *briefReader) readGroups(ctx context.Context, list []nodeGroup) {
 		case g.Cut != 0 || g.Level >= High || r.ofRule[g.Rule].topic == healthTopic:
 			urgent = append(urgent, g)
 			r.want(&g.Latest, r.counted[g.key()].latestBlock)
-		case g.Level >= r.tally.Fold.Level && !isFirstScanRule(g.Rule):
+		case r.mayBeListed(g) && !isFirstScanRule(g.Rule):
 			others = append(others, g)
 		}
 	}
@@ -251,11 +258,19 @@ func (r *briefReader) readGroups(ctx context.Context, list []nodeGroup) {
 	slices.SortStableFunc(others, rarestFirst)
 	for _, g := range slices.Concat(urgent, others) {
 		for _, m := range r.counted[g.key()].members {
-			row := m.row(g.Agent)
-			r.want(&row, m.block)
+			if r.ofRule[g.Rule].topic == healthTopic { // an unread end would leave its problem open
+				m.block = &memberBlock{start: m.block.start}
+			}
+			r.want(new(m.row(g.Agent)), m.block)
 		}
 	}
 	r.read(ctx)
+}
+
+// mayBeListed reports whether a group can be in a row of Fold.Level or above.
+func (r *briefReader) mayBeListed(g *Group) bool {
+	sharesRow := r.tally.Fold.Level < High && r.ofRule[g.Rule].topic != otherTopic
+	return g.Cut != 0 || r.levels[g.Rule] >= r.tally.Fold.Level || sharesRow
 }
 
 // want notes that a line is needed, if the limits allow that. A line without a block is exempt from them.
@@ -319,6 +334,9 @@ func (r *briefReader) fill(g *Group) {
 	if latest != nil {
 		g.Latest.Description = latest.description
 		g.Latest.Hint = latest.hint
+	}
+	if !r.mayBeListed(g) && c.Topic != healthTopic {
+		return
 	}
 	for _, m := range r.counted[g.key()].members {
 		if row := m.row(g.Agent); row.Position != g.Latest.Position {

@@ -66,9 +66,9 @@ type Row struct {
 	Time        time.Time `json:"time"`
 	Level       int       `json:"level"`
 	Rule        int       `json:"rule"` // 0 for an archived event that no rule matched
-	Description string    `json:"description"`
+	Description string    `json:"description,omitempty"`
 	Author      string    `json:"author,omitempty"` // author of a Sigma rule
-	Hint        string    `json:"hint"`             // the most informative value, such as a path or an address
+	Hint        string    `json:"hint,omitempty"`   // the most informative value, such as a path or an address
 	Agent       agent.ID  `json:"agent"`            // 0 for a manager or a device without an agent
 	AgentName   string    `json:"agent_name"`
 	Groups      []string  `json:"groups"`            // the agent's groups at present, or at its removal
@@ -167,7 +167,7 @@ type Group struct {
 	Count  int            `json:"count"`
 	First  time.Time      `json:"first"`
 	Last   time.Time      `json:"last"`
-	Bars   [GroupBars]int `json:"bars"`
+	Bars   [GroupBars]int `json:"bars,omitzero"`
 	Latest Row            `json:"latest"` // the newest match; until Result.Done it may have only IDs, level, time and position
 
 	Caption Caption `json:"caption,omitzero"`

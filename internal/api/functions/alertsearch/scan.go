@@ -34,6 +34,8 @@ type scan struct {
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
 	wait    func(context.Context) // may pause the scan between blocks; may be nil
 
+	levels *levelCache // skips the blocks below filter.level; may be nil
+
 	stepDays []int // see addStepDays
 
 	floor atomic.Int64 // older alerts are no longer needed
@@ -136,6 +138,9 @@ func (b *fileBlocks) work(ctx context.Context, sc *scanner) {
 			return
 		}
 		err := sc.match(b.file, e, hasText)
+		if err == nil && !hasText {
+			b.levels.note(sc)
+		}
 		if err == nil && len(sc.rows) > 0 {
 			err = b.visit(sc)
 		}
@@ -164,6 +169,9 @@ func (b *fileBlocks) next(r *alertindex.Reader) (e alertindex.Extent, hasText, o
 			continue
 		}
 		b.done.Add(int64(e.Size))
+		if b.levels.isBelow(b.filter.level, b.file, &e) {
+			continue
+		}
 		if e.Newest >= b.floor.Load() || e.Newest == math.MinInt64 {
 			return e, false, true
 		}

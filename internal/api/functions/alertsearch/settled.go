@@ -38,6 +38,10 @@ type healthEvent struct {
 	Description string            `json:"description"`
 }
 
+// pastConditions are announced only once they are over. A lost master has an alert of its own, and
+// every answer names an outage.
+var pastConditions = []string{"new-master", "cluster-outage"}
+
 // maxHealthSkew is how far the clock of the master that ends a problem may be behind that of the master
 // that has announced it.
 const maxHealthSkew = 5 * time.Minute
@@ -63,7 +67,7 @@ func settle(pieces []*piece) (kept []*piece, settled Settled) {
 	}
 	isOver := func(e *healthEvent) bool {
 		hasEnd := slices.ContainsFunc(ends[problem{e.Condition, e.Node}], func(end healthEvent) bool { return end.ends(e) })
-		return e.State == event.HealthEnded || e.State == event.HealthBegan && hasEnd
+		return e.State == event.HealthEnded || e.State == event.HealthBegan && hasEnd || slices.Contains(pastConditions, e.Condition)
 	}
 	for _, p := range pieces {
 		if isFirstScanRule(p.Rule) && p.Level < High {

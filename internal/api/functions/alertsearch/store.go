@@ -61,6 +61,7 @@ type Store struct {
 	indexes   alertindex.Cache
 	visible   cache[clearance]
 	histories cache[*history]
+	levels    levelCache
 	briefs    briefCache
 	inbox     atomic.Pointer[inbox.Source]
 	onJob     func(*job) // lets tests slow a job down; may be nil

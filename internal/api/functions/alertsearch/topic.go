@@ -96,18 +96,27 @@ func appendParties(list []party, values []alertquery.Value) []party {
 }
 
 func partyOf(v *alertquery.Value) (party, bool) {
-	switch {
-	case v.IsBelow:
-	case v.Field.Column() == alertquery.Addresses:
-		address, err := netip.ParseAddr(string(v.Text))
-		address = address.Unmap().WithZone("")
-		return party{Name: address.String()}, err == nil && !address.IsLoopback() && !address.IsUnspecified()
-	case v.Field.Column() == alertquery.Accounts:
-		name := string(v.AppendAccount(nil))
-		isBuiltIn := slices.Contains(builtInAccounts, name) || strings.HasSuffix(name, "$") // a Windows machine
-		return party{Name: name, IsAccount: true}, name != "" && len(name) <= maxPartyName && !isBuiltIn
+	name := string(appendPartyName(nil, v))
+	if v.Field.Column() == alertquery.Addresses {
+		address, err := netip.ParseAddr(name)
+		return party{Name: name}, err == nil && !address.IsLoopback() && !address.IsUnspecified()
 	}
-	return party{}, false
+	isBuiltIn := slices.Contains(builtInAccounts, name) || strings.HasSuffix(name, "$") // a Windows machine
+	return party{Name: name, IsAccount: true}, name != "" && len(name) <= maxPartyName && !isBuiltIn
+}
+
+// appendPartyName appends the address or the account in v in its usual spelling, or nothing.
+func appendPartyName(dst []byte, v *alertquery.Value) []byte {
+	switch column := v.Field.Column(); {
+	case v.IsBelow || column == alertquery.Tags:
+		return dst
+	case column == alertquery.Accounts:
+		return v.AppendAccount(dst)
+	case !slices.Contains(v.Text, ':'):
+		return append(dst, v.Text...)
+	}
+	address, _ := netip.ParseAddr(string(v.Text)) // an invalid one appends nothing
+	return address.Unmap().WithZone("").AppendTo(dst)
 }
 
 // valuesIn returns the values of a line that an index would hold.

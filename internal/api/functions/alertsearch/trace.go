@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/dayfile"
 )
 
 // This file is a node's part of finding incidents (docs/internals/inbox.md#incidents). It reads only
@@ -59,7 +62,7 @@ type traces struct {
 
 // tracer collects traces. It is safe for concurrent use.
 type tracer struct {
-	wanted map[party]bool // empty if the request has no parties
+	wanted map[party][]uint64 // with the words that a block must have; empty if the request has no parties
 
 	mu      sync.Mutex
 	found   map[trace]period // the key's When is the slot's number
@@ -68,48 +71,104 @@ type tracer struct {
 }
 
 func newTracer(r *traceRequest) *tracer {
-	t := &tracer{wanted: map[party]bool{}, found: map[trace]period{}, counts: map[subject]int{}, crowded: map[subject]bool{}}
+	t := &tracer{wanted: map[party][]uint64{}, found: map[trace]period{}, counts: map[subject]int{}, crowded: map[subject]bool{}}
 	for _, p := range r.Parties {
-		t.wanted[p] = true
+		t.wanted[p] = nil
+		if !strings.Contains(p.Name, ":") { // an IPv6 address has several spellings
+			t.wanted[p] = alertquery.AppendWords(nil, []byte(p.Name))
+		}
 	}
 	return t
 }
 
 // add takes the matches of a block.
 func (t *tracer) add(s *scanner) error {
-	isOpening := len(t.wanted) == 0
-	partiesOf := func(values []alertquery.Value) []party {
-		return slices.DeleteFunc(appendParties(nil, values), func(p party) bool { return !isOpening && !t.wanted[p] })
+	if len(t.wanted) == 0 {
+		return t.addBeginnings(s)
 	}
+	for _, column := range []alertquery.Column{alertquery.Addresses, alertquery.Accounts} {
+		if err := t.addNamed(s, column); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// addBeginnings traces the matches that can begin an incident, with all their parties.
+func (t *tracer) addBeginnings(s *scanner) error {
+	partiesOf := func(values []alertquery.Value) []party { return appendParties(nil, values) }
 	addresses := columnReader[[]party]{scanner: s, column: alertquery.Addresses, derive: partiesOf}
 	accounts := columnReader[[]party]{scanner: s, column: alertquery.Accounts, derive: partiesOf}
 	beginnings := columnReader[bool]{scanner: s, column: alertquery.Tags, derive: mayBeginIncident}
 	keyOf := s.groupKeys()
 	for _, row := range s.rows {
-		if isOpening {
-			if t.isCrowded(subject{Rule: keyOf(row).Rule}) {
-				continue
-			}
-			mayBegin, err := beginnings.of(row)
-			if err != nil {
-				return err
-			}
-			if !mayBegin {
-				continue
-			}
-			t.note(s, row, keyOf(row), party{})
+		group := keyOf(row)
+		if t.isCrowded(subject{Rule: group.Rule}) {
+			continue
 		}
+		mayBegin, err := beginnings.of(row)
+		if err != nil {
+			return err
+		}
+		if !mayBegin {
+			continue
+		}
+		t.note(s, row, group, party{})
 		for _, column := range []*columnReader[[]party]{&addresses, &accounts} {
 			parties, err := column.of(row)
 			if err != nil {
 				return err
 			}
 			for _, p := range parties {
-				t.note(s, row, keyOf(row), p)
+				t.note(s, row, group, p)
 			}
 		}
 	}
 	return nil
+}
+
+// addNamed traces the matches that have a wanted party in a column.
+func (t *tracer) addNamed(s *scanner, column alertquery.Column) error {
+	isAccount := column == alertquery.Accounts
+	names := t.possibleNames(s.block, isAccount)
+	if len(names) == 0 {
+		return nil
+	}
+	var name []byte
+	named := func(values []alertquery.Value) (parties []party) {
+		for i := range values {
+			name = appendPartyName(name[:0], &values[i])
+			if names[string(name)] {
+				parties = append(parties, party{string(name), isAccount})
+			}
+		}
+		return parties
+	}
+	reader := columnReader[[]party]{scanner: s, column: column, derive: named}
+	keyOf := s.groupKeys()
+	for _, row := range s.rows {
+		parties, err := reader.of(row)
+		if err != nil {
+			return err
+		}
+		for _, p := range parties {
+			t.note(s, row, keyOf(row), p)
+		}
+	}
+	return nil
+}
+
+// possibleNames returns the wanted addresses or accounts that a block may have, and that may still be rare.
+func (t *tracer) possibleNames(b *alertindex.Block, isAccount bool) map[string]bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	names := map[string]bool{}
+	for p, words := range t.wanted {
+		if p.IsAccount == isAccount && !t.crowded[subject{Party: p}] && b.MayHave(words) {
+			names[p.Name] = true
+		}
+	}
+	return names
 }
 
 // mayBeginIncident reports whether a high alert with these tags says that something has happened on its host.
@@ -172,4 +231,54 @@ func compareKeys(a, b groupKey) int {
 
 func compareParties(a, b party) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), when(a.IsAccount, 1)-when(b.IsAccount, 1))
+}
+
+// maxKnownLevels bounds a levelCache. That many blocks hold about 200 million alerts.
+const maxKnownLevels = 200_000
+
+// levelCache remembers the highest level in each indexed block, so that the search for high alerts skips
+// most blocks unread (BenchmarkFold). Its zero value is ready, and it is safe for concurrent use.
+type levelCache struct {
+	mu      sync.Mutex
+	highest map[blockKey]int
+}
+
+// blockKey identifies a block. Its size and times tell it from one that a lost disk had at the same place.
+type blockKey struct {
+	file        dayfile.ID
+	start, size int64
+	times       period
+}
+
+func blockKeyOf(f *alertindex.File, e *alertindex.Extent) blockKey {
+	return blockKey{f.ID, e.Start, int64(e.Size), period{e.Oldest, e.Newest}}
+}
+
+// isBelow reports whether a block is known to have no alert of a level or above. c may be nil.
+func (c *levelCache) isBelow(level int, f *alertindex.File, e *alertindex.Extent) bool {
+	if c == nil {
+		return false
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	highest, isKnown := c.highest[blockKeyOf(f, e)]
+	return isKnown && highest < level
+}
+
+// note remembers the scanner's block. c may be nil.
+func (c *levelCache) note(s *scanner) {
+	if c == nil {
+		return
+	}
+	highest := 0
+	for kind := range s.block.Kinds() {
+		_, level := s.block.Rule(kind)
+		highest = max(highest, level)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.highest == nil || len(c.highest) == maxKnownLevels {
+		c.highest = map[blockKey]int{}
+	}
+	c.highest[blockKeyOf(s.file, &s.extent)] = highest
 }
