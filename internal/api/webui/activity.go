@@ -89,7 +89,10 @@ func (h *Handler) activityOf(r *request, e entity, query url.Values) (*activity,
 	} else if err := a.Events.read(find); err != nil {
 		return nil, err
 	}
-	return a, a.arrange(find)
+	if err := a.arrange(find); err != nil {
+		return nil, err
+	}
+	return a, nil
 }
 
 func (a *activity) newStream(selection url.Values) (*stream, error) {

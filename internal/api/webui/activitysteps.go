@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"unicode"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
@@ -49,7 +50,7 @@ func (s *stream) steps(start time.Time) (steps []*activityStep) {
 		if e.Time.Before(start) {
 			break
 		}
-		key := likeness{e.Rule, sourceOfAlert(e.values), agentCondition(&e.Row), strings.Join(accountNames(e.values), "\n"), e.Caption()}
+		key := likeness{e.Rule, sourceOfAlert(e.values), agentCondition(&e.Row), strings.Join(accountNames(e.values), "\n"), e.gist()}
 		rows, keys = append(rows, e), append(keys, key)
 		if variants[key.coarse()] == nil {
 			variants[key.coarse()] = map[likeness]bool{}
@@ -63,7 +64,7 @@ func (s *stream) steps(start time.Time) (steps []*activityStep) {
 		if isBot {
 			key = key.coarse()
 		}
-		mayDiffer := !isBot && strings.HasSuffix(e.Hint, "…") // in the rest of a shortened hint
+		mayDiffer := !isBot && strings.HasSuffix(key.caption.Hint, "…") // in the rest of a shortened hint
 		if alike[key] == nil || mayDiffer {
 			alike[key] = s.newStep(e)
 			steps = append(steps, alike[key])
@@ -81,6 +82,17 @@ func (s *stream) steps(start time.Time) (steps []*activityStep) {
 		step.List = s.listPath(condition, step.First, step.Last)
 	}
 	return steps
+}
+
+// gist returns e's caption. If the hint of an alert is only its log, gist has the whole log without
+// its digits instead, because times and process ids differ between repeats.
+func (e *eventRow) gist() alertsearch.Caption {
+	caption := e.Caption()
+	log := cmp.Or(e.values["full_log"]...)
+	if e.Rule != 0 && e.Hint != "" && strings.HasPrefix(log, strings.TrimSuffix(e.Hint, "…")) {
+		caption.Hint = strings.Join(strings.FieldsFunc(log, unicode.IsDigit), "")
+	}
+	return caption
 }
 
 // maxVariants returns how many different events like e a page lists.

@@ -19,6 +19,9 @@ const (
 	rowsInCard   = 5
 	stepsInBrief = 8
 
+	// changesRead is how many of the latest changes compete for the card, so that a patch doesn't fill it.
+	changesRead = 50
+
 	// fileChanges selects the alerts about added, modified and deleted files and registry entries.
 	fileChanges = "rule.groups:syscheck_entry_*"
 )
@@ -123,11 +126,13 @@ func (h *Handler) fileChangesOf(r *request, a agentItem) (c filesCard) {
 		return filesCard{Unknown: h.whyUnknown(err)}
 	}
 	q := f.selection()
-	q.Rows, q.JSON, q.Count = rowsInCard, true, true
+	q.Rows, q.JSON, q.Count = changesRead, true, true
 	if c.Changes, err = h.findAlerts(r, f, q); err != nil {
 		return filesCard{Unknown: h.whyUnknown(err)}
 	}
-	for _, row := range c.Changes.Rows {
+	highestFirst := func(a, b alertsearch.Row) int { return b.Level - a.Level }
+	rows := slices.SortedStableFunc(slices.Values(c.Changes.Rows), highestFirst)
+	for _, row := range rows[:min(len(rows), rowsInCard)] {
 		values := alertValues(row.JSON)
 		file := cmp.Or(cmp.Or(values["syscheck.path"]...), alertTitle(&row))
 		c.Rows = append(c.Rows, fileChange{row, file, cmp.Or(values["syscheck.event"]...), f.Open(&row)})
