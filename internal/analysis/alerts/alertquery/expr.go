@@ -46,6 +46,7 @@ type Expr struct {
 
 	Name, Domain []string // of an account, in the form of Parts; Domain is nil for any or none
 	IsOfUser     bool     // the query has the short name User here, whatever the Op
+	NewName      string   // the short name that the query has here, if IsNewName
 }
 
 // Conditions calls f for each condition in e, from left to right.

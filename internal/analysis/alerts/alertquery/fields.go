@@ -37,11 +37,14 @@ const (
 // HeaderHost is the field with the host in a line's syslog header.
 const HeaderHost = "predecoder.hostname"
 
-// Short names that Testudo 0.4 lacks.
+// The widest short names for addresses and hosts.
 const (
 	IP   = "ip"   // an address as the source or the destination, in any spelling
 	Host = "host" // the agent or device, or the host that the line names
 )
+
+// IsNewName reports whether a name is a short name that Testudo 0.4 lacks.
+func IsNewName(name string) bool { return name == IP || name == Host || name == targetAlias }
 
 // aliases lists the short names of fields. A condition holds if it holds for any of the paths.
 var aliases = map[string][]string{

@@ -149,7 +149,11 @@ func (p *parser) one(field name) *Expr {
 	}
 	start := p.at
 	if !strings.HasPrefix(p.text[p.at:], "(") {
-		return p.condition(field)
+		e := p.condition(field)
+		if IsNewName(field.text) {
+			e.Conditions(func(c *Expr) { c.NewName = field.text })
+		}
+		return e
 	}
 	p.at++
 	e := p.any(field)

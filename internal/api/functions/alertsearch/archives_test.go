@@ -1,6 +1,7 @@
 package alertsearch
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,6 +9,8 @@ import (
 	"time"
 
 	"testudo/internal/analysis/alerts/archivegaps"
+	"testudo/internal/api/call/dapi"
+	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
@@ -81,5 +84,26 @@ func TestFirsts_AreTheEarliestOfAllNodes(t *testing.T) {
 	firsts := w.ask(user(t, withoutAgent2), Query{Firsts: true}).Firsts
 	if len(firsts) != 2 || time.Since(firsts[7]) < day || time.Since(firsts[8]) > day {
 		t.Errorf("got %v", firsts)
+	}
+}
+
+// refusingRelease answers searches as Testudo 0.4 answers one with a short name that it lacks.
+type refusingRelease struct{ *world }
+
+func (e refusingRelease) Call(ctx context.Context, r *dapi.Request) (a dapi.Answer) {
+	if !strings.HasSuffix(r.Function.Key(), findFunction) {
+		return e.world.Call(ctx, r)
+	}
+	a.Err = errcode.New(errcode.Unspecified, nil)
+	return a
+}
+
+func TestNewNames_AreExplainedIfANodeRefuses(t *testing.T) {
+	w := newWorld(t, "a")
+	w.cfg.Calls = refusingRelease{w}
+	wantGaps(t, w.find(admin, "root not ip:192.0.2.1", 1, ""), "can’t search for “ip”")
+	wantGaps(t, w.ask(admin, Query{Top: []string{"host"}, Values: 1}), "can’t search for “host”")
+	if r := w.find(admin, "srcip:192.0.2.1", 1, ""); len(r.Gaps) != 1 || strings.Contains(r.Gaps[0].Reason, "release") {
+		t.Errorf("got the gaps %v", r.Gaps)
 	}
 }

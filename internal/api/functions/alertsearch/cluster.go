@@ -297,6 +297,9 @@ type sentence string
 
 func (s sentence) Error() string { return string(s) }
 
+// answersPrefix begins the sentence that quotes a node's error.
+const answersPrefix = "It answers: "
+
 const errDisconnected = sentence("It isn’t connected to the master.")
 
 // listNodes returns the nodes of the cluster. If the master can't list them, it returns
@@ -370,7 +373,7 @@ func call[T any](ctx context.Context, calls dapi.Caller, who User, r *dapi.Reque
 	case strings.Contains(a.Err.Error(), r.Function.Key()+" is not there"):
 		return none, errOutdated
 	default:
-		return none, sentence("It answers: " + a.Err.Error())
+		return none, sentence(answersPrefix + a.Err.Error())
 	}
 	var decoded T
 	if plain, ok := a.Result.(*result.Plain); !ok || json.Unmarshal(plain.Body, &decoded) != nil {

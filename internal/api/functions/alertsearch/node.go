@@ -1,13 +1,14 @@
 package alertsearch
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/buildinfo"
-	"testudo/internal/platform/lazyregexp"
 )
 
 // errOutdated replaces an answer that lacks the flag Withholds, and so may hold data that the user
@@ -20,7 +21,7 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	r.KnowsAccounts = true
 	found, err := ask[reply](ctx, c, who, n, findFunction, "request", &r)
 	if err != nil {
-		return reply{}, explainNewName(err)
+		return reply{}, r.explainRefusal(err)
 	}
 	found.lacksArchiveGaps = r.Archives && r.Bucket == nil && !found.KnowsArchiveGaps
 	if !found.Withholds {
@@ -35,16 +36,19 @@ func (c *Cluster) findOn(ctx context.Context, who User, n Node, r request) (repl
 	return r.checkStates(found)
 }
 
-// unknownName matches a node's refusal of a field. The asking node has accepted the query, so the
-// other node has an earlier release.
-var unknownName = lazyregexp.New(`lerts have no field \W*(ip|host|dstip)\b`)
-
-// explainNewName replaces the error of a node that doesn't know a short name.
-func explainNewName(err error) error {
-	if name := unknownName.FindStringSubmatch(err.Error()); name != nil {
-		return sentence("It runs an earlier release, which can’t search for “" + name[1] + "”. Upgrade it.")
+// explainRefusal adds the likely cause to a node's error, if a valid query has a short name that
+// Testudo 0.4 lacks. That release answers with an internal error.
+func (q *Query) explainRefusal(err error) error {
+	name := ""
+	if i := slices.IndexFunc(q.Top, alertquery.IsNewName); i >= 0 {
+		name = q.Top[i]
 	}
-	return err
+	query, _ := alertquery.Parse(q.Text) // the query is valid
+	query.Conditions(func(e *alertquery.Expr) { name = cmp.Or(name, e.NewName) })
+	if name == "" || !strings.HasPrefix(err.Error(), answersPrefix) {
+		return err
+	}
+	return sentence(strings.TrimSuffix(err.Error(), ".") + ". If it runs an earlier release, it can’t search for “" + name + "”; upgrade it.")
 }
 
 // lacksRemovedNote follows the name of a node whose reply lacks the flag KnowsRemoved.
@@ -89,7 +93,7 @@ func (c *Cluster) followOn(ctx context.Context, who User, n Node, r followReques
 	r.KnowsAccounts = true
 	found, err := ask[followReply](ctx, c, who, n, followFunction, "request", r)
 	if err != nil {
-		return followReply{}, explainNewName(err)
+		return followReply{}, r.explainRefusal(err)
 	}
 	if !found.Withholds {
 		return followReply{}, errOutdated
