@@ -229,7 +229,7 @@ func WhyEmpty(query string) (word, note string) {
 			word = e.Parts[0]
 		}
 		if top, _, _ := strings.Cut(e.Field, "."); (top == "data" || top == "syscheck") && strings.Contains(query, e.Field) { // not through a short name
-			note = "The names of fields are case-sensitive, and depend on the decoder. Leave a name out to search all fields."
+			note = "Perhaps no alert has this field; leave its name out to search all fields. The names of fields are case-sensitive."
 		}
 		for _, arg := range e.Args {
 			visit(arg, isNegated != (e.Op == alertquery.Not))
