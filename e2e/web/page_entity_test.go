@@ -2,7 +2,9 @@ package web
 
 import (
 	"fmt"
+	"html"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -20,7 +22,7 @@ func testEntities(t *testing.T, s *site, admin *siteUser) {
 	}
 	address := admin.get("/page/address?ip=::ffff:203.0.113.77")
 	expectView(t, address, 200, "Outside address", "Alerts 4", "1 high, 3 medium", "Hosts 2", "web-01", "db-01", "Successful sign-in",
-		"!Customer", "Not kept", "No events without an alert were kept", "logall_json")
+		"Open alerts", "Close", "!Customer", "Not kept", "No events without an alert were kept", "logall_json")
 	if strings.Contains(address.html, "<script>window") {
 		t.Error("a log's markup isn't escaped")
 	}
@@ -38,7 +40,7 @@ func testEntities(t *testing.T, s *site, admin *siteUser) {
 
 	v := visit(t, s.Master(), "webmaster", sitePassword)
 	expectView(t, v.get("/page/address?ip=203.0.113.77"), 200, "Alerts 2", "0 high", "Hosts 1", "!db-01", "!Successful")
-	if html := v.get("/page/agents/001/timeline").html; strings.Contains(html, "blocks/new") {
+	if strings.Contains(v.get("/page/agents/001/timeline").html, "blocks/new") {
 		t.Error("a user who may not block is offered to")
 	}
 	expectView(t, v.get("/page/host?name=db-01"), 200, "First seen Not found", "Alerts 0", "!is active")
@@ -96,4 +98,22 @@ func testEntityTimelines(t *testing.T, admin *siteUser) {
 	}
 	expectView(t, admin.get("/page/find?q=depl"), 200, "Accounts deploy")
 	expectView(t, admin.get("/page/find?q=gate"), 200, "Every host with this name")
+}
+
+// takeover returns an incident on db-01, of which only the first alert names the account "mallory".
+func takeover(at time.Time) string {
+	const form = `{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d"},"agent":{"id":"002","name":"db-01"},"data":{%s}}` + "\n"
+	return fmt.Sprintf(form, at.Format(stampForm), 12, "Taken over", 21, `"srcip":"198.51.100.66","dstuser":"mallory"`) +
+		fmt.Sprintf(form, at.Add(time.Minute).Format(stampForm), 8, "Backdoor added", 22, "")
+}
+
+func testClosingFromAnAccount(t *testing.T, admin *siteUser) {
+	account := admin.get("/page/account?name=mallory")
+	expectView(t, account, 200, "Open alerts", "Taken over", "2 alerts")
+	buttons := regexp.MustCompile(`<button name="only" value="([^"]*)"`).FindAllStringSubmatch(account.html, -1)
+	if len(buttons) != 1 {
+		t.Fatalf("the view has %d rows to close: %s", len(buttons), account.text())
+	}
+	form := url.Values{"only": {html.UnescapeString(buttons[0][1])}, "rows": {"1"}, "reason": {"Handled"}, "back": {"/page/account?name=mallory"}}
+	expectView(t, admin.post(account, "/page/inbox/close", form), 200, "You closed 2 alerts", "No open alerts", "Taken over")
 }

@@ -42,12 +42,13 @@ func TestPage_TimelineKeepsLaterStepsApart(t *testing.T) {
 	// All alerts lie in the last whole quarter of an hour, and so on one day.
 	at := time.Now().Truncate(15 * time.Minute).Add(-10 * time.Minute)
 	c := apitest.Start(t, apitest.Options{Alone: true, FewRules: true, Prepare: func(n *apitest.Node) {
-		withAgents(1)(n)
-		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), breakInWithSequel(at)+botAndLogin(at))
+		withAgents(2)(n)
+		n.Write(alertindex.Dir{}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), breakInWithSequel(at)+botAndLogin(at)+takeover(at))
 		n.Write(alertindex.Dir{Archives: true}.Name(dayfile.ID{Day: dayfile.DayOf(at)}), botAndLogin(at)+download(at))
 	}})
 	admin := visit(t, c.Master(), apitest.Admin, apitest.AdminPassword)
 	t.Run("entities", func(t *testing.T) { testEntityTimelines(t, admin) })
+	t.Run("closing", func(t *testing.T) { testClosingFromAnAccount(t, admin) })
 	text := admin.get(admin.get("/page/alerts?view=list&query=intruder").link("Login")).text()
 	rest := strings.ReplaceAll(text, "5 Low", ":")
 	for _, step := range []string{

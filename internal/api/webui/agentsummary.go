@@ -34,6 +34,7 @@ type agentSummary struct {
 	Blind    blindCard
 	Policies policiesCard
 	Activity *activity
+	Open     *involvement
 }
 
 // patchesCard lists the updates that fix an agent's CVEs.
@@ -82,6 +83,9 @@ func (h *Handler) summarise(r *request, a agentItem) (*agentSummary, error) {
 	}
 	var err error
 	s.Activity, err = h.activityOf(r, a.entity(), url.Values{})
+	if err == nil {
+		s.Open = h.involvementOf(r, s.Activity)
+	}
 	wg.Wait()
 	if err != nil {
 		return nil, err

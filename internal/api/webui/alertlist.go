@@ -3,16 +3,12 @@ package webui
 import (
 	"cmp"
 	"maps"
-	"net/url"
 	"strings"
 	"sync"
 	"time"
 
 	"testudo/internal/api/functions/alertsearch"
 )
-
-// alertsInBrief is the number of rows in the short list that other views embed.
-const alertsInBrief = 5
 
 // alertList is the result of a search, ready for the templates in parts/alerts.html. Other
 // requests share its Result.
@@ -40,27 +36,6 @@ func (h *Handler) findAlerts(r *request, f *alertFilter, q alertsearch.Query) (*
 
 func (r *request) searcher() alertsearch.User {
 	return alertsearch.User{Name: r.who.User, Permissions: r.who.Permissions}
-}
-
-// briefAlerts returns the newest few alerts that the parameters of the view Alerts select, of any
-// level unless they name one.
-func (h *Handler) briefAlerts(r *request, query url.Values) (*alertList, error) {
-	if !query.Has("level") {
-		query.Set("level", "0")
-	}
-	f, err := parseAlertFilter(query)
-	if err != nil {
-		return nil, err
-	}
-	q, key := f.selection(), r.permissionsKey()+f.Here()
-	q.Rows, q.Bars, q.Now = alertsInBrief, chartBars, h.slowLists.began(key)
-	list, err := h.findAlerts(r, f, q)
-	if err != nil {
-		return nil, err
-	}
-	h.slowLists.note(key, list.Result)
-	list.Brief = true
-	return list, nil
 }
 
 // slowSearches remembers when the slow searches of embedded lists began. A page's next update

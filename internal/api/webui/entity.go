@@ -33,6 +33,7 @@ type entity struct {
 // entityPage is the data of entity.html.
 type entityPage struct {
 	*activity
+	Open         *involvement
 	Agent        *agentItem // if the page is an agent's tab
 	Block, Trust string     // URLs; empty if they aren't offered
 	SourcesPath  string     // of a device
@@ -129,7 +130,7 @@ func (h *Handler) newEntityPage(r *request, e entity) (*entityPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &entityPage{activity: a}, nil
+	return &entityPage{activity: a, Open: h.involvementOf(r, a)}, nil
 }
 
 func (p *entityPage) content() content {

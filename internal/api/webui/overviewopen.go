@@ -72,11 +72,7 @@ func (o *openAlerts) setHigh(list *alertList, rows []alertsearch.InboxRow) {
 	shown := rows[:min(len(rows), maxHighRows)]
 	o.MoreHigh = len(rows) - len(shown)
 
-	only := *list.Result // other requests share the result
-	only.Folded = &alertsearch.Folded{Rows: shown}
-	only.Gaps = nil // the card has them
-	o.High = new(*list)
-	o.High.Result = &only
+	o.High = list.withRows(shown) // the card has the gaps
 }
 
 func (o *openAlerts) isComplete() bool { return len(o.lacks) == 0 && !o.isSearching }
