@@ -61,7 +61,7 @@ func searchTime() time.Time { return time.Now().UTC().Truncate(time.Millisecond)
 
 // activityOf searches an entity's alerts and archived events. query may have "since", "until", "before" and "now".
 func (h *Handler) activityOf(r *request, e entity, query url.Values) (*activity, error) {
-	a := &activity{entity: e, params: filled(query, "since", "until"), mayBlock: r.mayBlockAddresses()}
+	a := &activity{entity: e, params: filled(query, "since", "until"), mayBlock: r.mayBlock()}
 	var err error
 	if query.Has("before") {
 		if a.before, err = time.Parse(time.RFC3339, query.Get("before")); err != nil {

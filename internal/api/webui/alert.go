@@ -189,7 +189,7 @@ func (p *alertPage) offerResponses(r *request) {
 	a := &p.Alert.Row
 	back := alertsPath + "/" + alertPlace(a)
 	p.Trust = r.trustPath(ip, back)
-	if !r.mayBlockAddresses() {
+	if !r.mayBlock() {
 		return
 	}
 	p.Block = blockFormPath(ip, alertTitle(a), back)

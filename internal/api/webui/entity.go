@@ -9,6 +9,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/errcode"
 )
 
 // This file serves the views of an address, an account and a host (docs/page.md#follow-an-address-an-account-or-a-host).
@@ -34,9 +35,11 @@ type entity struct {
 type entityPage struct {
 	*activity
 	Open         *involvement
-	Agent        *agentItem // if the page is an agent's tab
-	Block, Trust string     // URLs; empty if they aren't offered
-	SourcesPath  string     // of a device
+	Agent        *agentItem  // if the page is an agent's tab
+	Block, Trust string      // URLs; empty if they aren't offered
+	Blocks       []blockView // of an address
+	BlocksNote   string      // why they are unknown
+	SourcesPath  string      // of a device
 }
 
 func (h *Handler) addressView(r *request) (content, error) {
@@ -51,6 +54,10 @@ func (h *Handler) addressView(r *request) (content, error) {
 	}
 	p.Block = p.BlockPath(ip)
 	p.Trust = r.trustPath(ip, p.path)
+	p.Blocks, err = h.activeBlocks(r, ip)
+	if err != nil && !errcode.Has(err, errcode.PermissionDenied) {
+		p.BlocksNote = "It is unknown whether the address is blocked. " + h.explain(err).Title
+	}
 	return p.content(), nil
 }
 

@@ -106,7 +106,3 @@ func (r *request) trustPath(ip, back string) string {
 	}
 	return prefix + "trusted/new?" + url.Values{"ip": {ip}, "back": {back}}.Encode()
 }
-
-func (r *request) mayBlockAddresses() bool {
-	return r.who.Permissions.AllowsAny("active-response:command")
-}
