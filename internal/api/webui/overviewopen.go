@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"testudo/internal/analysis/event"
+	"testudo/internal/analysis/rules/advice"
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/distinct"
 )
@@ -15,6 +17,7 @@ const maxHighRows = 5
 type openAlerts struct {
 	High     *alertList // the first high rows; nil if there is none
 	MoreHigh int
+	Advice   event.Advice // about the first high row
 
 	highRows, rows int
 	alerts         int
@@ -28,7 +31,7 @@ type openAlerts struct {
 }
 
 func (h *Handler) openAlerts(r *request) *openAlerts {
-	list := h.openRows(r, alertsearch.Medium, itemsPerCard)
+	list := h.openRows(r, alertsearch.Medium, 2*itemsPerCard)
 	if list == nil {
 		return &openAlerts{lacks: []string{"The alerts can’t be searched. The node’s log has the reason."}}
 	}
@@ -53,7 +56,21 @@ func (h *Handler) openAlerts(r *request) *openAlerts {
 	}
 	o.others = o.others[:min(len(o.others), itemsPerCard)]
 	o.setHigh(list, high)
+	if len(high) > 0 {
+		o.Advice = h.adviceOn(r, &high[0].Lead)
+	}
 	return o
+}
+
+// adviceOn returns what to check and what to do about an alert. It is empty if the alert's node doesn't answer.
+func (h *Handler) adviceOn(r *request, row *alertsearch.Row) event.Advice {
+	a, err := h.cfg.Alerts.Alert(r.Context(), r.searcher(), row.Node, row.Position)
+	if err != nil {
+		return event.Advice{}
+	}
+	found, _ := advice.For(h.loadedRules(), a.Citation())
+	found.Means = "" // the row's title says that
+	return found
 }
 
 // setHigh sums up the high rows of a list.
