@@ -21,6 +21,7 @@ fi
 # .ci/install fills these directories. It takes each version from the end of the name.
 programs=$lasting/programs
 node_dir=$programs/nodejs-26
+axe_dir=$programs/axe-core-4.14.2
 oidc_dir=$programs/oidc-provider-9.17.0
 opensearch_dir=$programs/opensearch-2.19.1
 seaweedfs_dir=$programs/seaweedfs-4.18
@@ -37,6 +38,7 @@ if_installed() {
 }
 
 # These print the directory of a server, or nothing if the machine lacks it.
+find_axe() { echo "${TESTUDO_AXE:-$(if_installed "$axe_dir")}"; }
 find_oidc() { echo "${TESTUDO_OIDC_PROVIDER:-$(if_installed "$oidc_dir")}"; }
 find_opensearch() { echo "${TESTUDO_OPENSEARCH:-$(if_installed "$opensearch_dir")}"; }
 find_seaweedfs() { echo "${TESTUDO_SEAWEEDFS:-$(if_installed "$seaweedfs_dir")}"; }

@@ -149,7 +149,6 @@ func findBreakIn(b *tab, noise int) {
 	b.press(apitest.Admin + kb.Tab + apitest.AdminPassword + kb.Enter)
 	b.searched(fmt.Sprintf("%d,001 alerts of level 7 and up", noise/1000))
 	b.sees(row, "Root logged in")
-	b.illustrate("page")
 	photographBoth(b, "break-in-groups")
 	if b.evaluate(fmt.Sprintf("scrollY === 0 && document.querySelector(%q).getBoundingClientRect().bottom <= innerHeight", row)) != "true" {
 		b.t.Errorf("the break-in isn't on the first screen: %.1500s", b.evaluate("document.querySelector('#alerts').innerText"))

@@ -176,6 +176,12 @@ func (b *tab) evaluate(expression string) string {
 	return runAction(b, chromedp.Evaluate[string]("String("+expression+")"))
 }
 
+// execute runs JavaScript statements.
+func (b *tab) execute(script string) {
+	b.t.Helper()
+	runAction(b, chromedp.Evaluate[bool](script+";\ntrue"))
+}
+
 // until waits until the page has loaded and a JavaScript expression is true. The page may
 // change meanwhile. If the page says that a node was too slow, the method reloads it,
 // unless the test is watching its updates.

@@ -65,7 +65,7 @@ func everyView(b *tab) {
 	b.searched("1 alert")
 	alert := b.evaluate("document.querySelector('.what a').pathname")
 	for _, v := range long.Sample([]struct{ name, path, text string }{
-		{"overview", "/", "1 high alert"},
+		{"overview", "/", "needs you now"},
 		{"alerts", "/page/alerts", "64 alerts"},
 		{"alerts-list", "/page/alerts?view=list", "64 alerts"},
 		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.2", "No alert matches"},
@@ -130,6 +130,7 @@ func checkLayout(b *tab, name string, dark bool) {
 	if problems := b.evaluate(fmt.Sprintf("(%s)(%t)", layoutProblems, dark)); problems != "" {
 		b.t.Errorf("%s: %s", name, problems)
 	}
+	checkAccessibility(b, name)
 }
 
 func hostileText(b *tab) {

@@ -58,6 +58,13 @@ var (
 		find:   variable("TESTUDO_OIDC_PROVIDER"),
 		gaps:   holds("%s", "node_modules/oidc-provider"),
 	})
+	// Axe is the directory in which npm has installed axe-core.
+	Axe = row(Need{
+		tests:  "the accessibility of the web UI",
+		remedy: "see CONTRIBUTING.md",
+		find:   variable("TESTUDO_AXE"),
+		gaps:   holds("%s", "node_modules/axe-core"),
+	})
 	// Collector is a build of the OpenTelemetry Collector, such as tools/otelcol or otelcol-contrib.
 	Collector = row(Need{
 		tests:  "logs from the OpenTelemetry Collector",
