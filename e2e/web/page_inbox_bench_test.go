@@ -21,7 +21,7 @@ import (
 // The older alerts of BenchmarkFirstScreen form a group for each of these rules and agents.
 const olderRules, olderAgents = 100, 1000
 
-// BenchmarkFirstScreen loads the inbox at a worker, in turns from two clusters with the same alerts.
+// BenchmarkFirstScreen loads the open groups at a worker, in turns from two clusters with the same alerts.
 // In one of them, 100,000 older groups are closed. It reports the medians.
 func BenchmarkFirstScreen(b *testing.B) {
 	for _, recent := range []int{2000, 100_000} {
@@ -83,10 +83,10 @@ func closeOlderGroups(b *testing.B, api *apitest.Client) {
 	}
 }
 
-// timeFirstScreen loads the inbox, and then adds a note, so that no cache can answer the next time.
+// timeFirstScreen loads the open groups, and then adds a note, so that no cache can answer the next time.
 func timeFirstScreen(b *testing.B, user *siteUser) time.Duration {
 	start := time.Now()
-	list := user.get("/page/alerts")
+	list := user.get("/page/alerts?view=groups")
 	elapsed := time.Since(start)
 	tickets := ticketsIn(list)
 	if len(tickets) == 0 {
