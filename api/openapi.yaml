@@ -97,6 +97,8 @@ tags:
       operations.
   - name: Silences
     description: Exceptions that keep a rule from alerting on certain events. Only Testudo has these operations.
+  - name: Trust
+    description: Addresses that nothing blocks, and whose scans raise no alerts. Only Testudo has these operations.
   - name: SCA
     description: The results of the security configuration assessment.
   - name: Sources
@@ -4217,6 +4219,95 @@ paths:
           arguments:
             path:
             text: {from-body: text}
+
+  /trusted-addresses:
+    get:
+      operationId: listTrustedAddresses
+      tags: [Trust]
+      summary: List the trusted addresses
+      description: >-
+        Lists the trusted addresses and networks, the newest first. `address:trust` permits this too.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      responses:
+        "200": {$ref: "#/components/responses/TrustedAddressesAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["lists:read"]
+      x-errors: [4000]
+      x-calls:
+        - function: testudo.trust.get_trusted
+          type: local_master
+    post:
+      operationId: addTrustedAddress
+      tags: [Trust]
+      summary: Trust an address or a network
+      description: >-
+        Adds an entry, or replaces its reason, and returns it. No response blocks a trusted address, and its scans
+        and failed logins raise no alerts. `address:trust` follows `lists:update` unless a policy names it.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NewTrustedAddress"}
+      responses:
+        "200": {$ref: "#/components/responses/TrustedAddressAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "409": {$ref: "#/components/responses/FileChanged"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["address:trust"]
+      x-errors: [2150, 2151, 2152, 2182, 4000]
+      x-calls:
+        - function: testudo.trust.add_trusted
+          type: local_master
+          arguments:
+            ip: {from-body: ip}
+            reason: {from-body: reason}
+    delete:
+      operationId: removeTrustedAddress
+      tags: [Trust]
+      summary: Stop trusting an address or a network
+      description: >-
+        Removes an entry, and returns it.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+        - name: ip
+          in: query
+          description: The address or network, as the list has it.
+          required: true
+          schema: {type: string, maxLength: 64}
+      responses:
+        "200": {$ref: "#/components/responses/TrustedAddressAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/FileChanged"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["address:trust"]
+      x-errors: [2150, 2151, 2152, 2182, 2183, 4000]
+      x-calls:
+        - function: testudo.trust.remove_trusted
+          type: local_master
+          arguments: {ip}
 
   /silences:
     get:
@@ -11442,6 +11533,28 @@ components:
                 properties:
                   data: {$ref: "#/components/schemas/Silences"}
 
+    TrustedAddressesAnswer:
+      description: The trusted addresses.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/TrustedAddresses"}
+
+    TrustedAddressAnswer:
+      description: The entry.
+      content:
+        application/json:
+          schema:
+            allOf:
+              - $ref: "#/components/schemas/Envelope"
+              - required: [data]
+                properties:
+                  data: {$ref: "#/components/schemas/TrustedAddress"}
+
     SilenceAnswer:
       description: The silence.
       content:
@@ -12576,6 +12689,39 @@ components:
         expired: {type: boolean}
         problem: {type: string, description: "Why the file isn't fully understood, if so."}
         read_only: {type: string, description: "Why it can't be changed here, if so."}
+
+    NewTrustedAddress:
+      description: An address to trust, and why.
+      type: object
+      required: [ip, reason]
+      properties:
+        ip: {type: string, description: "An address, or a network in CIDR notation. A public network must be /16 or narrower, or /32 for IPv6."}
+        reason: {type: string, description: One line of at most 200 characters.}
+
+    TrustedAddress:
+      description: A trusted address or network. A line that was written by hand may have only `ip`.
+      type: object
+      required: [ip]
+      properties:
+        ip: {type: string}
+        reason: {type: string}
+        author: {type: string}
+        created: {type: string, format: date-time}
+
+    TrustedAddresses:
+      description: The trusted addresses, the newest first.
+      type: object
+      required: [items]
+      properties:
+        items:
+          type: array
+          items: {$ref: "#/components/schemas/TrustedAddress"}
+        problems:
+          description: The lines of the list's file that trust nothing.
+          type: array
+          items: {type: string}
+        read_only: {type: string, description: Why the list can't be changed.}
+        note: {type: string, description: Why the list may be outdated.}
 
     NewSilence:
       description: The alert to silence, and how.
@@ -13889,6 +14035,9 @@ x-action-catalogue:
   agent:modify_group:
     description: Change the groups of agents
     resources: ["agent:id", "agent:group"]
+  address:trust:
+    description: Add and remove trusted addresses. It follows lists:update
+    resources: ["*:*"]
   alert:triage:
     description: Take, close and comment on the alerts of agents
     resources: ["agent:id", "agent:group"]

@@ -1756,6 +1756,15 @@ type NewSilence struct {
 	Reason string   `json:"reason"`
 }
 
+// NewTrustedAddress An address to trust, and why.
+type NewTrustedAddress struct {
+	// IP An address, or a network in CIDR notation. A public network must be /16 or narrower, or /32 for IPv6.
+	IP string `json:"ip"`
+
+	// Reason One line of at most 200 characters.
+	Reason string `json:"reason"`
+}
+
 // Node A node of the cluster.
 type Node struct {
 	IP   string `json:"ip,omitempty,omitzero"`
@@ -2370,6 +2379,28 @@ type Traffic struct {
 	Dropped int `json:"dropped,omitempty,omitzero"`
 	Errors  int `json:"errors,omitempty,omitzero"`
 	Packets int `json:"packets,omitempty,omitzero"`
+}
+
+// TrustedAddress A trusted address or network. A line that was written by hand may have only `ip`.
+type TrustedAddress struct {
+	Author  string    `json:"author,omitempty,omitzero"`
+	Created time.Time `json:"created,omitempty,omitzero"`
+	IP      string    `json:"ip"`
+	Reason  string    `json:"reason,omitempty,omitzero"`
+}
+
+// TrustedAddresses The trusted addresses, the newest first.
+type TrustedAddresses struct {
+	Items []TrustedAddress `json:"items"`
+
+	// Note Why the list may be outdated.
+	Note string `json:"note,omitempty,omitzero"`
+
+	// Problems The lines of the list's file that trust nothing.
+	Problems []string `json:"problems,omitempty,omitzero"`
+
+	// ReadOnly Why the list can't be changed.
+	ReadOnly string `json:"read_only,omitempty,omitzero"`
 }
 
 // UncoveredExample An uncovered package. Texts are cut at 40 characters.
@@ -4443,6 +4474,30 @@ type TasksAnswer struct {
 		TotalAffectedItems int `json:"total_affected_items"`
 		TotalFailedItems   int `json:"total_failed_items"`
 	} `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// TrustedAddressAnswer defines model for TrustedAddressAnswer.
+type TrustedAddressAnswer struct {
+	// Data A trusted address or network. A line that was written by hand may have only `ip`.
+	Data TrustedAddress `json:"data"`
+
+	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
+	Error int `json:"error"`
+
+	// Message A summary for people.
+	Message string `json:"message,omitempty,omitzero"`
+}
+
+// TrustedAddressesAnswer defines model for TrustedAddressesAnswer.
+type TrustedAddressesAnswer struct {
+	// Data The trusted addresses, the newest first.
+	Data TrustedAddresses `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
 	Error int `json:"error"`
@@ -7642,6 +7697,26 @@ type ListTasksParams struct {
 	Status string `query:"status"`
 }
 
+// RemoveTrustedAddressParams holds the query of [Client.RemoveTrustedAddress].
+type RemoveTrustedAddressParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+	// Required. The address or network, as the list has it.
+	IP string `query:"ip"`
+}
+
+// ListTrustedAddressesParams holds the query of [Client.ListTrustedAddresses].
+type ListTrustedAddressesParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// AddTrustedAddressParams holds the query of [Client.AddTrustedAddress].
+type AddTrustedAddressParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
 // ListAcceptancesParams holds the query of [Client.ListAcceptances].
 type ListAcceptancesParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
@@ -9442,6 +9517,27 @@ func (c *Client) ListAccounts(ctx context.Context, agentID string, params *ListA
 // Lists the upgrade tasks of all agents, by task ID.
 func (c *Client) ListTasks(ctx context.Context, params *ListTasksParams) (*TasksAnswer, error) {
 	return call[TasksAnswer](ctx, c, request{method: "GET", path: "/tasks/status", params: params})
+}
+
+// RemoveTrustedAddress calls DELETE /trusted-addresses: stop trusting an address or a network.
+//
+// Removes an entry, and returns it.
+func (c *Client) RemoveTrustedAddress(ctx context.Context, params *RemoveTrustedAddressParams) (*TrustedAddressAnswer, error) {
+	return call[TrustedAddressAnswer](ctx, c, request{method: "DELETE", path: "/trusted-addresses", params: params})
+}
+
+// ListTrustedAddresses calls GET /trusted-addresses: list the trusted addresses.
+//
+// Lists the trusted addresses and networks, the newest first. `address:trust` permits this too.
+func (c *Client) ListTrustedAddresses(ctx context.Context, params *ListTrustedAddressesParams) (*TrustedAddressesAnswer, error) {
+	return call[TrustedAddressesAnswer](ctx, c, request{method: "GET", path: "/trusted-addresses", params: params})
+}
+
+// AddTrustedAddress calls POST /trusted-addresses: trust an address or a network.
+//
+// Adds an entry, or replaces its reason, and returns it. No response blocks a trusted address, and its scans and failed logins raise no alerts. `address:trust` follows `lists:update` unless a policy names it.
+func (c *Client) AddTrustedAddress(ctx context.Context, params *AddTrustedAddressParams, body NewTrustedAddress) (*TrustedAddressAnswer, error) {
+	return call[TrustedAddressAnswer](ctx, c, request{method: "POST", path: "/trusted-addresses", params: params, contentType: "application/json", body: body})
 }
 
 // ListAcceptances calls GET /vulnerabilities/acceptances: list the acceptances.

@@ -33,6 +33,10 @@ import (
 const definedResponse = `<ossec_config>
 <command><name>block</name><executable>block.sh</executable><extra_args>-x</extra_args></command>
 <active-response><command>block</command><location>defined-agent</location><agent_id>001</agent_id><level>15</level></active-response>
+<command><name>all</name><executable>firewall-drop</executable></command>
+<active-response><command>all</command><location>all</location><level>15</level></active-response>
+<command><name>group</name><executable>firewall-drop</executable></command>
+<active-response><command>group</command><location>defined-group</location><agent_group>other</agent_group><level>15</level></active-response>
 </ossec_config>
 `
 
@@ -178,7 +182,7 @@ func checkDaemons(t *testing.T, v victim) {
 }
 
 func checkStates(t *testing.T, v victim) {
-	const row = `[{"id": %d, "name": "web", "node_name": "master-node", "version": "Wazuh v4.7.5", "connection_status": "active", "last_keepalive": %d,
+	const row = `[{"id": %d, "name": "web", "ip": "198.51.100.3", "node_name": "master-node", "version": "Wazuh v4.7.5", "connection_status": "active", "last_keepalive": %d,
 		"disconnection_time": 0, "status_code": 0, "group_config_status": "synced", "labels": [{"id": 0, "key": "owner", "value": "forged"}]}]`
 	if v.w.report(fmt.Sprintf(row, 0, time.Now().Unix())) || !v.w.report(fmt.Sprintf(row, 1, time.Now().Unix())) {
 		t.Fatal("the master must store agent 001, and refuse 000")
@@ -194,11 +198,37 @@ func checkResponses(t *testing.T, v victim) {
 		t.Error(answer)
 	}
 	wantIn(t, v.w.requests(), "192.0.2.9") // agent 001 is said to be here
-	for _, other := range [][]any{{`"002"`, "block0", `"-x"`}, {`"001", "002"`, "block0", `"-x"`}, {`"001"`, "restart-wazuh0", `"-x"`}, {`"001"`, "block0", `"-y"`}} {
+	for _, other := range [][]any{{`"002"`, "block0", `"-x"`}, {`"001", "002"`, "block0", `"-x"`}, {`"001"`, "restart-wazuh0", `"-x"`}, {`"001"`, "block0", `"-y"`}, {`"001"`, "group0", ""}} {
 		if _, code := v.w.call("wazuh.active_response.run_command", fmt.Sprintf(command, other...), distributed); code != errcode.NotForWorkers {
 			t.Errorf("%q: error %d", other, code)
 		}
 	}
+	answer, _ := v.w.call("wazuh.active_response.run_command", fmt.Sprintf(command, `"001", "002"`, "all0", ""), distributed)
+	wantIn(t, answer, "forged", "1707")
+	checkWithheldCommands(t, v)
+}
+
+// checkWithheldCommands checks that the master doesn't rely on a worker to refuse harmful commands.
+func checkWithheldCommands(t *testing.T, v victim) {
+	const block = `{"agent_list": ["001"], "command": %q, "alert": {"data": {"srcip": %q}}}`
+	_, reader := v.w.logIn("reader", readerPassword)
+	const scanner = `{"ip": "198.51.100.2", "reason": "Our scanner"}`
+	if _, code := v.w.call("testudo.trust.add_trusted", scanner, `"request_type": "local_master"`, asUser(reader)); code != errcode.PermissionDenied {
+		t.Errorf("a reader's trust gets the error %d", code)
+	}
+	v.admin.Must("POST", "/trusted-addresses", scanner)
+	for _, c := range []struct{ command, address, want string }{
+		{"all0", "::ffff:198.51.100.1", "your own request comes from it"},
+		{"!host-deny", "198.51.100.2", "it is a trusted address"},
+		{"!netsh.exe", "198.51.100.3", "it is the agent's own address"},
+		{"firewall-drop", "198.51.100.4", "send all0 or group0"},
+		{"!firewall-drop", "203.0.113.1", "forged"},
+	} {
+		args := fmt.Sprintf(block, c.command, c.address)
+		answer, _ := v.w.call("wazuh.active_response.run_command", args, distributed, asUser(v.admin.Token), `"client": "198.51.100.1"`)
+		wantIn(t, answer, c.want)
+	}
+	wantIn(t, v.w.requests(), "203.0.113.1", "!198.51.100.")
 }
 
 func checkEnrolment(t *testing.T, v victim) {

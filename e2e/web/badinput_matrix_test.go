@@ -17,7 +17,8 @@ var excused = map[string]errcode.Code{
 	"acceptSource": errcode.UnknownSource, "revokeAcceptance": errcode.UnknownAcceptance, "revokeKind": errcode.NotAccepted,
 	"getBlock": errcode.UnknownBlock, "liftBlock": errcode.UnknownBlock,
 	"addSilence": errcode.InvalidSilence, "setSilenceExpiry": errcode.UnknownSilence, "removeSilence": errcode.UnknownSilence,
-	"putFileText": errcode.FileChanged, "deleteFileText": errcode.FileChanged,
+	"removeTrustedAddress": errcode.UnknownTrust,
+	"putFileText":          errcode.FileChanged, "deleteFileText": errcode.FileChanged,
 	"listUpdates": errcode.NoScanner, "listCVEs": errcode.NoScanner, "listExposure": errcode.NoScanner, "listFindings": errcode.NoScanner,
 	"listUncovered": errcode.NoScanner, "listUncoveredAgents": errcode.NoScanner,
 	"clearSyscheck": errcode.AgentVersion, "clearAllSyscheck": errcode.AgentVersion, // these work only for agents older than 3.12

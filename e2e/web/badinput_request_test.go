@@ -152,6 +152,7 @@ var examples = map[string]string{
 	"policy_ids": "104", "role_ids": "104", "rule_ids": "104", "user_ids": "104",
 	"token": "0123abcd", "file_path": "HOME/var/upgrade/agent.wpk", "reference": "master-node:20200305-0-0",
 
+	"removeTrustedAddress ip":  "198.51.100.51",
 	"getCommandReport command": "t_status", "runCommand command": "t_export",
 	"acceptSource source":           "gate1",
 	"coverage group":                "group1",
@@ -209,6 +210,7 @@ var exampleBodies = map[string]string{
 	"checkFileText":        listText,
 	"addSilence":           `{"alert":"master-node:20200305-0-0","reason":"NEW"}`,
 	"setSilenceExpiry":     `{"expires":"7d"}`,
+	"addTrustedAddress":    `{"ip":"198.51.100.50","reason":"NEW"}`,
 	"putListFile":          listText,
 }
 

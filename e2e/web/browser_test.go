@@ -80,6 +80,8 @@ func everyView(b *tab) {
 		{"blocks", "/page/blocks", "Blocks"},
 		{"block-form", "/page/blocks/new?ip=203.0.113.9&agent=001", "Block an address"},
 		{"sources", "/page/sources", "Sources"},
+		{"trusted", "/page/trusted", "Trusted addresses"},
+		{"trust-form", "/page/trusted/new?ip=192.0.2.50", "Trust an address"},
 		{"coverage", "/page/coverage", "Coverage"},
 		{"rules", "/page/rules", "local_rules.xml"},
 		{"nodes", "/page/nodes", "worker1"},

@@ -45,6 +45,9 @@ var changes = map[string]change{
 	"agents export":  sensitive("Export agents' keys"),
 	"agents restart": routine("Restart agents"),
 	"agents groups":  routine("Change groups of agent", "set", "add", "remove"),
+	"trust add":      routine("Trust address"),
+	"trust remove":   routine("Remove trusted address"),
+
 	"groups add":     routine("Add group"),
 	"groups set":     routine("Change ephemeral group"),
 	"groups collect": routine("Change logs of group"),
@@ -105,7 +108,7 @@ var unrecorded = []string{
 	"status", "doctor", "logtest", "replay", "sources list", "firewall list", "senders list", "users list", "users show",
 	"alerts list", "alerts top", "alerts count", "alerts show", "alerts follow",
 	"alerts gaps list", "alerts verify", "alerts test", "alerts resend",
-	"alerts inbox", "alerts history", "silences list", "report",
+	"alerts inbox", "alerts history", "silences list", "trust list", "report",
 	"coverage show", "coverage rules", "coverage accepted", "blocks",
 	"agents list", "agents show", "agents setup", "agents data", "agents key", "groups list",
 	"vulnerabilities summary", "vulnerabilities show", "vulnerabilities cves", "vulnerabilities agents", "vulnerabilities list",

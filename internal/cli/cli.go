@@ -58,6 +58,7 @@ type root struct {
 	Blocks          responsecmd.Blocks       `cmd:"" group:"Daily use" help:"List the blocks, or show each agent's answer to one."`
 	Unblock         responsecmd.Unblock      `cmd:"" group:"Daily use" help:"Lift the blocks of an address early."`
 	Agents          agentcmd.Agents          `cmd:"" group:"Daily use" help:"Manage agents, their keys and their groups."`
+	Trust           responsecmd.Trust        `cmd:"" group:"Daily use" help:"Exempt addresses from blocks and from alerts about scans."`
 	Groups          agentcmd.Groups          `cmd:"" group:"Daily use" help:"List, add and remove groups of agents."`
 	Vulnerabilities fleetcmd.Vulnerabilities `cmd:"" group:"Daily use" help:"Show what to upgrade first, and accept findings."`
 	Fleet           fleetcmd.Fleet           `cmd:"" group:"Daily use" help:"Show the packages, ports, systems and failed checks of all agents."`

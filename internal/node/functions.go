@@ -23,6 +23,7 @@ import (
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/filecheck"
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
 	"testudo/internal/node/remotectl"
@@ -55,6 +56,7 @@ type apiFunctions struct {
 type nodeState interface {
 	isStarting(daemon string) bool
 	isCatchingUp() bool
+	lacksSharedFiles(ctx context.Context, id agent.ID) bool
 	receivedEvents() uint64
 	analyser() *analyser.Service
 	vitals() clusterview.Vitals
@@ -127,6 +129,8 @@ func agentFunctions(b *base, db *database, state nodeState, groupCreated func(co
 	read.IsCatchingUp = state.isCatchingUp
 	change.Home, change.Dir, change.Log, change.Reader = b.home, b.cfg.Home, b.log, agentapi.New(read)
 	change.Keys = b.keys
+	change.Guard = b.guard
+	change.LacksSharedFiles = state.lacksSharedFiles
 	change.GroupCreated = groupCreated
 	return change.Reader, agentapi.NewChanges(change)
 }

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/agents/link/request"
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/agents/link/traffic"
+	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/dropwatch"
 	"testudo/internal/feature/refusalwatch"
@@ -189,6 +190,21 @@ func (n *instance) linkOf(id agent.ID) (_ listener.Link, exists bool) {
 		return listener.Link{}, false
 	}
 	return n.listen.listener.Link(id)
+}
+
+// lacksSharedFiles reports whether an agent of this node is known to lack its groups' present files.
+func (n *instance) lacksSharedFiles(ctx context.Context, id agent.ID) bool {
+	if n.listen.files == nil {
+		return false
+	}
+	rows, _, err := agentlabels.Rows[struct {
+		Groups string `json:"group"`
+		Sum    string `json:"merged_sum"`
+	}](ctx, n.db.queries, fmt.Sprintf("global get-agent-info %d", int(id)))
+	if err != nil || len(rows) == 0 || rows[0].Sum == "" { // an agent may have shared files turned off
+		return false
+	}
+	return n.listen.files.IsBehind(id.String(), rows[0].Groups, rows[0].Sum)
 }
 
 // setStalled sends the agents away at once while the node has no room for their events.

@@ -23,7 +23,6 @@ import (
 	"testudo/internal/agents/link/syslogport"
 	"testudo/internal/analysis/input/httpinput"
 	"testudo/internal/analysis/respond/firewall"
-	"testudo/internal/analysis/respond/response"
 	"testudo/internal/analysis/spool"
 	"testudo/internal/api/access/auth"
 	"testudo/internal/cluster/exchange/balance"
@@ -259,7 +258,7 @@ func (n *instance) buildCluster(ctx context.Context) (err error) {
 		isReady:        n.takesAgents,
 		welcomesAgents: n.welcomesAgents,
 		askListener:    func(ctx context.Context, m []byte) []byte { return n.listen.server.Command(ctx, m) },
-		relays:         func(c response.Command) bool { return n.analysis.relays(b, c) },
+		relays:         n.permittedAgents,
 		submit:         func(ctx context.Context, m []byte) error { return n.analysis.events.Submit(ctx, m) },
 		setRevoked:     func(is bool) { n.gate.SetRevoked(is) },
 		showCommands:   func(r *role) { n.local.follow(r) },

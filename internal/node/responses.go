@@ -53,12 +53,13 @@ func newGuard(b *base, db *database, link func(agent.ID) (listener.Link, bool)) 
 // the analysis, so that it stops later.
 func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, roles *roleSwitch, log *slog.Logger) *response.Responder {
 	r := response.New(response.Config{
-		Node:     b.cfg.Cluster.NodeName,
-		Database: db.queries,
-		Sender:   sender,
-		Log:      log,
-		Relay:    roles.relayResponse,
-		Guard:    b.guard,
+		Node:           b.cfg.Cluster.NodeName,
+		Database:       db.queries,
+		Sender:         sender,
+		Log:            log,
+		Relay:          roles.relayResponse,
+		Guard:          b.guard,
+		KnowsAllAgents: b.isMaster.Load,
 		Publish: func(lines string) {
 			if err := groups.WriteCommands(b.home, lines+block.CommandLines()); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
@@ -74,21 +75,22 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 	return r
 }
 
-// relays reports whether this node's settings send a response to an agent of any node.
-func (s *analysis) relays(b *base, c response.Command) bool {
-	if s.responses == nil {
-		return c.IsDefinedIn(&b.cfg.Analysis)
+// permittedAgents implements workerguard.Config.Relays.
+func (n *instance) permittedAgents(ctx context.Context, c response.Command) (agents []int, isDefined bool, _ error) {
+	settings := &n.cfg.Analysis
+	if n.analysis.responses != nil {
+		settings = n.analysis.responses.Settings()
 	}
-	return c.IsDefinedIn(s.responses.Settings())
+	return c.Permitted(ctx, settings, n.db.queries)
 }
 
-// relayResponse sends an active response to an agent that is connected to another node.
-func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) error {
+// relayResponse sends an active response to agents that are connected to other nodes.
+func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) (relayed response.Relayed, _ error) {
 	request, err := workerguard.ResponseRequest(c)
 	if err != nil {
-		return err
+		return relayed, err
 	}
-	return s.handle(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
+	err = s.handle(ctx, "active response", request.JSON(), func(answer ...[]byte) error {
 		outcome, err := result.Decode(slices.Concat(answer...), result.Limits{})
 		affected, _ := outcome.Result.(*result.Affected)
 		switch {
@@ -96,13 +98,20 @@ func (s *roleSwitch) relayResponse(ctx context.Context, c response.Command) erro
 			return err
 		case outcome.Err != nil:
 			return outcome.Err
-		case affected != nil && len(affected.Failed) > 0:
-			return affected.Failed[0].Err
-		case affected == nil || affected.Total == 0:
+		case affected == nil || affected.Total == 0 && len(affected.Failed) == 0:
 			return errors.New("the answer names no agent")
+		}
+		relayed.Sent = affected.Total
+		for _, f := range affected.Failed {
+			missed := response.Missed{Err: f.Err}
+			for _, id := range f.IDs {
+				missed.IDs = append(missed.IDs, id.String())
+			}
+			relayed.Missed = append(relayed.Missed, missed)
 		}
 		return nil
 	})
+	return relayed, err
 }
 
 // failuresInterval is the time between two checks of a counter of failures.

@@ -134,6 +134,8 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	if !strings.Contains(string(shown), `"rules_id":"100100","timeout":4,"level":0,"location":"ALL_AGENTS"}]`) {
 		t.Errorf("getconfig: %s, %v", shown, err)
 	}
+	check.Eventually(t, "the worker has the commands", func() bool { return strings.Contains(contentOf(w.cfg, "etc/shared/default/merged.mg"), "note4") })
+	check.Eventually(t, "the worker's agent has them", func() bool { return !w.lacksSharedFiles(t.Context(), 2) })
 	victim.Offer([]byte("1:/var/log/app:attack from 10.0.0.1"))
 	victim.Offer([]byte("1:/var/log/app:attack from 192.0.2.7"))
 
@@ -148,13 +150,13 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 			t.Errorf("the agent got\n%s\nwant\n%s", got, want)
 		}
 	}
-	if got := s.nextCommand(ofFirewall); !strings.Contains(got, `"note3"`) || !strings.Contains(got, alert) {
+	if got := s.nextCommand(ofFirewall) + s.nextCommand(ofFirewall); !strings.Contains(got, `"note3"`) || !strings.Contains(got, `"note4"`) || strings.Count(got, alert) != 2 {
 		t.Errorf("the worker's agent got %s", got)
 	}
 	check.Eventually(t, "the master's program has run and been undone", func() bool { return contentOf(m.cfg, "actions") == "add\ndelete\n" })
 	check.Eventually(t, "the metrics count the responses", func() bool {
 		v := metricValues(m)
-		return v[`responses_total{result="sent"}`] == "4" && v[`responses_total{result="white_listed"}`] == "4" &&
+		return v[`responses_total{result="sent"}`] == "5" && v[`responses_total{result="white_listed"}`] == "4" &&
 			v[`responses_total{result="failed"}`] == "0" && v[`execd_commands_total{result="undone"}`] == "1"
 	})
 }
@@ -169,17 +171,46 @@ func TestResponses_FromAWorkerToTheMastersAgent(t *testing.T) {
 	m, _ := s.start(s.home("m", config.Master))
 	w, _ := s.start(s.home("w", config.Worker))
 	_, ofFirewall := s.responder("firewall", m, m)
-	victim, _ := s.responder("web", w, m)
+	victim, ofVictim := s.responder("web", w, m)
+	_, ofBystander := s.responder("db", m, m)
 	s.must(os.WriteFile(filepath.Join(m.cfg.Home, "etc/rules/json.xml"), []byte(
-		`<group name="test,"><rule id="100101" level="9"><decoded_as>json</decoded_as><field name="attack">yes</field><description>Attack</description></rule></group>`), 0o640))
-	s.appendConf(w.cfg, noteCommand+`<active-response><command>note</command><location>defined-agent</location><agent_id>001</agent_id>
-<rules_id>100101</rules_id></active-response>`)
+		`<group name="test,"><rule id="100101" level="9"><decoded_as>json</decoded_as><field name="attack">yes</field><description>Attack</description></rule>
+<rule id="100102" level="9"><decoded_as>json</decoded_as><field name="attack">group</field><description>Attack</description></rule>
+<rule id="100103" level="9"><decoded_as>json</decoded_as><field name="attack">all</field><description>Attack</description></rule></group>`), 0o640))
+	sections := noteCommand + `<active-response><command>note</command><location>defined-agent</location><agent_id>001</agent_id>
+<rules_id>100101</rules_id></active-response>
+<active-response><command>note</command><location>defined-group</location><agent_group>edge, other</agent_group>
+<rules_id>100102</rules_id><timeout>1</timeout></active-response>
+<active-response><command>note</command><location>all</location><rules_id>100103</rules_id><timeout>2</timeout></active-response>`
+	s.appendConf(m.cfg, sections)
+	s.appendConf(w.cfg, sections)
 	check.Eventually(t, "the worker has the rule and knows the agent, and has sent a response", func() bool {
 		victim.Offer([]byte(`1:/var/log/app:{"attack":"yes","__marker__":"x"}`))
 		return len(ofFirewall) > 0
 	})
 	if got := s.nextCommand(ofFirewall); !strings.Contains(got, `"note0"`) || !strings.Contains(got, `"data":{"attack":"yes"}`) {
 		t.Errorf("the master's agent got %s", got)
+	}
+
+	for _, request := range []string{
+		apiRequest("create_group", "local_master", `{"group_id": "edge"}`),
+		apiRequest("assign_agents_to_group", "local_master", `{"group_list": ["edge"], "agent_list": ["001"]}`),
+	} {
+		_, err := localClient(t, m.cfg)("dapi", request)
+		s.must(err)
+	}
+	check.Eventually(t, "the worker knows the group's agent and the other one", func() bool {
+		return slices.Contains(w.db.store.PresentGroups(1), "edge") && w.db.store.Has(3)
+	})
+	victim.Offer([]byte(`1:/var/log/app:{"attack":"group"}`))
+	for !strings.Contains(s.nextCommand(ofFirewall), `"note1"`) {
+		t.Log("skipped a repeat of the first response")
+	}
+	victim.Offer([]byte(`1:/var/log/app:{"attack":"all"}`))
+	for _, commands := range []<-chan string{ofVictim, ofBystander} {
+		if got := s.nextCommand(commands); !strings.Contains(got, `"note2"`) {
+			t.Errorf("an agent outside the group got %s", got)
+		}
 	}
 }
 

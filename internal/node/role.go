@@ -151,16 +151,16 @@ type roleServices struct {
 	uptime      *outage.Uptime      // may be nil
 	heartbeat   *heartbeat.Sender
 
-	isReady        func() bool                                      // see instance.takesAgents
-	welcomesAgents func() bool                                      // see instance.welcomesAgents
-	whyTurnsAway   func() string                                    // see listener.Listener.WhyTurnsAway
-	agentPort      balance.Node                                     // drains this node and counts its agents
-	sampleAgents   agentdrops.Sampler                               // asks this node's agents for their settings
-	askListener    func(ctx context.Context, request []byte) []byte // runs a command of this node's listener
-	relays         func(response.Command) bool                      // see workerguard.Config
-	submit         func(ctx context.Context, event []byte) error    // passes an event to the analysis
-	setRevoked     func(bool)                                       // see readiness.Gate.SetRevoked
-	showCommands   func(*role)                                      // gives the local socket the commands of a new role
+	isReady        func() bool                                                  // see instance.takesAgents
+	welcomesAgents func() bool                                                  // see instance.welcomesAgents
+	whyTurnsAway   func() string                                                // see listener.Listener.WhyTurnsAway
+	agentPort      balance.Node                                                 // drains this node and counts its agents
+	sampleAgents   agentdrops.Sampler                                           // asks this node's agents for their settings
+	askListener    func(ctx context.Context, request []byte) []byte             // runs a command of this node's listener
+	relays         func(context.Context, response.Command) ([]int, bool, error) // see workerguard.Config
+	submit         func(ctx context.Context, event []byte) error                // passes an event to the analysis
+	setRevoked     func(bool)                                                   // see readiness.Gate.SetRevoked
+	showCommands   func(*role)                                                  // gives the local socket the commands of a new role
 }
 
 // newRoleRunner builds the node's first role, so that an error in it keeps the node from

@@ -145,13 +145,14 @@ func commandsSection(a *config.Analysis) any {
 // responseLocations maps each <location> of an active response to the name shown in the
 // "getconfig" reply.
 var responseLocations = map[string]string{
-	"local": "REMOTE_AGENT", "defined-agent": "SPECIFIC_AGENT", "all": "ALL_AGENTS", "server": "AS_ONLY",
+	"local": "REMOTE_AGENT", "defined-agent": "SPECIFIC_AGENT", "defined-group": "SPECIFIC_GROUP", "all": "ALL_AGENTS", "server": "AS_ONLY",
 }
 
 func responsesSection(a *config.Analysis) any {
 	type response struct {
 		Command    string `json:"command"`
 		AgentID    string `json:"agent_id,omitempty"`
+		AgentGroup string `json:"agent_group,omitempty"`
 		RulesID    string `json:"rules_id,omitempty"`
 		RulesGroup string `json:"rules_group,omitempty"`
 		Timeout    int    `json:"timeout"`
@@ -160,7 +161,7 @@ func responsesSection(a *config.Analysis) any {
 	}
 	responses := make([]response, 0, len(a.Responses))
 	for _, r := range a.Responses {
-		responses = append(responses, response{r.Command, r.AgentID, r.RulesID, r.RulesGroup, r.Timeout, r.Level, responseLocations[r.Locations[0]]})
+		responses = append(responses, response{r.Command, r.AgentID, r.AgentGroup, r.RulesID, r.RulesGroup, r.Timeout, r.Level, responseLocations[r.Locations[0]]})
 	}
 	return responses
 }

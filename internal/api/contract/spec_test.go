@@ -78,7 +78,7 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
-	const addedLater, own = 10, 50 // operations of the releases after 4.7.5, and Testudo's own
+	const addedLater, own = 10, 53 // operations of the releases after 4.7.5, and Testudo's own
 	if want := len(spec) + addedLater + own; len(All()) != want {
 		t.Errorf("got %d operations, want %d", len(All()), want)
 	}
@@ -229,6 +229,7 @@ func TestCatalogue_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-rbac-defaults.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
+	spec.Actions["address:trust"] = []string{"*:*"}
 	spec.Actions["agent:uninstall"] = []string{"*:*"} // since 4.10.0
 	for _, own := range []string{"alert:triage", "agent:read_key", "agent:block"} {
 		spec.Actions[own] = spec.Actions["agent:read"]

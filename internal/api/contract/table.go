@@ -2674,6 +2674,58 @@ var operations = []*Operation{
 		Actions: []string{"rules:update", "decoders:update", "lists:update", "group:update_config"},
 	},
 	{
+		ID:     "listTrustedAddresses",
+		Method: "GET",
+		Path:   "/trusted-addresses",
+		Tag:    "Trust",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Calls: []Call{
+			{Module: "testudo.trust", Function: "get_trusted", RequestType: "local_master", PermissionsSent: true},
+		},
+		Actions: []string{"lists:read"},
+	},
+	{
+		ID:     "addTrustedAddress",
+		Method: "POST",
+		Path:   "/trusted-addresses",
+		Tag:    "Trust",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+		},
+		Body: &Body{Required: true, ContentType: "application/json", Schema: Schema{Type: "object", Members: []Member{
+			{Name: "ip", Required: true, Schema: Schema{Type: "string"}},
+			{Name: "reason", Required: true, Schema: Schema{Type: "string"}},
+		}}},
+		Calls: []Call{
+			{Module: "testudo.trust", Function: "add_trusted", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "ip", FromBody: "ip"},
+				{Name: "reason", FromBody: "reason"},
+			}},
+		},
+		Actions: []string{"address:trust"},
+	},
+	{
+		ID:     "removeTrustedAddress",
+		Method: "DELETE",
+		Path:   "/trusted-addresses",
+		Tag:    "Trust",
+		Params: []Param{
+			{Name: "pretty", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "wait_for_complete", In: "query", Schema: Schema{Type: "boolean", Default: "false"}},
+			{Name: "ip", In: "query", Required: true, Schema: Schema{Type: "string", MaxLength: 64}},
+		},
+		Calls: []Call{
+			{Module: "testudo.trust", Function: "remove_trusted", RequestType: "local_master", PermissionsSent: true, Arguments: []Argument{
+				{Name: "ip", From: "ip"},
+			}},
+		},
+		Actions: []string{"address:trust"},
+	},
+	{
 		ID:     "listSilences",
 		Method: "GET",
 		Path:   "/silences",
@@ -6078,6 +6130,7 @@ var actions = []Action{
 	{"agent:read_key", "Read the keys of agents. It follows agent:read, except in the role analyst", []string{"agent:id", "agent:group"}},
 	{"agent:delete", "Remove agents", []string{"agent:id", "agent:group"}},
 	{"agent:modify_group", "Change the groups of agents", []string{"agent:id", "agent:group"}},
+	{"address:trust", "Add and remove trusted addresses. It follows lists:update", []string{"*:*"}},
 	{"alert:triage", "Take, close and comment on the alerts of agents", []string{"agent:id", "agent:group"}},
 	{"group:modify_assignments", "Add agents to groups and remove them", []string{"group:id"}},
 	{"agent:upgrade", "Upgrade agents and read the results", []string{"agent:id", "agent:group"}},

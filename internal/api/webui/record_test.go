@@ -23,6 +23,8 @@ var formOperations = map[string]string{
 	"POST /page/blocks/{id}/lift":            "liftBlock",
 	"POST /page/coverage/accept":             "acceptKind",
 	"POST /page/coverage/revoke":             "revokeKind",
+	"POST /page/trusted/new":                 "addTrustedAddress",
+	"POST /page/trusted/remove":              "removeTrustedAddress",
 	"POST /page/silence/{node}/{position}":   "addSilence",
 	"POST /page/rules/silences":              "removeSilence",
 	"POST /page/rules/file":                  "putFileText",

@@ -77,6 +77,11 @@ func (h *Handler) views() []view {
 		{pattern: "GET /page/silence/{node}/{position}", section: "Alerts", serve: h.silence},
 		{pattern: "POST /page/silence/{node}/{position}", section: "Alerts", maxForm: maxForm, serve: h.silence},
 
+		{pattern: "GET /page/trusted", section: "Blocks", serve: h.trusted},
+		{pattern: "GET /page/trusted/new", section: "Blocks", serve: h.newTrusted},
+		{pattern: "POST /page/trusted/new", section: "Blocks", maxForm: maxForm, serve: h.newTrusted},
+		{pattern: "POST /page/trusted/remove", section: "Blocks", serve: h.removeTrusted},
+
 		{pattern: "GET /page/help/{$}", section: "Help", withoutMaster: true, serve: h.helpContents},
 		{pattern: "GET /page/help/{file...}", section: "Help", withoutMaster: true, serve: h.help},
 

@@ -89,8 +89,9 @@ type ResponseCommand struct {
 type ActiveResponse struct {
 	Command    string
 	Location   string   // the text of <location>
-	Locations  []string // the places that Location names: "server", "local", "defined-agent" or "all", in this order
+	Locations  []string // the places that Location names: "server", "local", "defined-agent", "defined-group" or "all", in this order
 	AgentID    string
+	AgentGroup string // names of groups, separated by commas
 	RulesID    string
 	RulesGroup string
 	Level      int

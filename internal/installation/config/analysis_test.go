@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 )
 
@@ -82,7 +83,7 @@ func TestAnalysis_Problems(t *testing.T) {
 		{"response", response("<location>local</location>"), ""},
 		{"response switched off", response("<disabled>yes</disabled>"), ""},
 		{"response without place", response(""), "error: active-response: needs <command> and <location>"},
-		{"response elsewhere", response("<location>moon</location>"), `error: active-response.location: must be local, server, defined-agent or all, not "moon"`},
+		{"response elsewhere", response("<location>moon</location>"), `error: active-response.location: must be local, server, defined-agent, defined-group or all, not "moon"`},
 		{"response at no agent", response("<location>defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
 		{"response with timeout", response("<location>all</location><timeout>5</timeout>"),
 			"warning: active-response.timeout: (1305): Timeout not allowed for command: 'drop'."},
@@ -90,6 +91,11 @@ func TestAnalysis_Problems(t *testing.T) {
 			`warning: active-response.timeout: "0m" is not a whole number; it counts as 0`},
 		{"response at two places", response("<location>local,Server</location>"), ""},
 		{"response at no agent and here", response("<location>server defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
+		{"group for all", response("<location>all</location><agent_group>web</agent_group>"),
+			"error: active-response.location: must be defined-group, because there is an <agent_group>"},
+		{"no group", response("<location>defined-group</location>"), "error: active-response.agent_group: is missing; the location defined-group needs it"},
+		{"bad group", response("<location>defined-group</location><agent_group>web,a'b</agent_group>"),
+			"error: active-response.agent_group: must be names separated by commas; " + agent.ErrGroupName.Error()},
 		{"settings of execd and more", "<active-response><repeated_offenders>1,5</repeated_offenders><timeout>5</timeout></active-response>", ""},
 		{"response without command", "<active-response><command>x</command><location>all</location></active-response>",
 			`error: active-response.command: there is no <command> with the name "x"`},

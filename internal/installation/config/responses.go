@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/installation/ossecxml"
 )
 
@@ -23,6 +24,7 @@ func responseFields() []field {
 		{path: "active-response.command", check: notEmpty, at: func(c *Config) any { return &response(c).Command }},
 		{path: "active-response.location", check: notEmpty, at: func(c *Config) any { return &response(c).Location }},
 		{path: "active-response.agent_id", check: notEmpty, at: func(c *Config) any { return &response(c).AgentID }},
+		{path: "active-response.agent_group", check: notEmpty, at: func(c *Config) any { return &response(c).AgentGroup }},
 		{path: "active-response.rules_id", check: notEmpty, at: func(c *Config) any { return &response(c).RulesID }},
 		{path: "active-response.rules_group", check: notEmpty, at: func(c *Config) any { return &response(c).RulesGroup }},
 		{path: "active-response.level", max: 20, at: func(c *Config) any { return &response(c).Level }},
@@ -91,7 +93,13 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 			d.errorf(section.Line, "active-response", "needs <command> and <location>")
 		}
 	case locations == nil:
-		d.errorf(section.Line, "active-response.location", "must be local, server, defined-agent or all, not %.32q", r.Location)
+		d.errorf(section.Line, "active-response.location", "must be local, server, defined-agent, defined-group or all, not %.32q", r.Location)
+	case r.AgentGroup != "" && !slices.Equal(locations, []string{"defined-group"}): // ignoring it would reach other agents
+		d.errorf(section.Line, "active-response.location", "must be defined-group, because there is an <agent_group>")
+	case slices.Contains(locations, "defined-group") && len(r.AgentGroups()) == 0:
+		d.errorf(section.Line, "active-response.agent_group", "is missing; the location defined-group needs it")
+	case slices.ContainsFunc(r.AgentGroups(), func(name string) bool { return agent.CheckGroupName(name) != nil }):
+		d.errorf(section.Line, "active-response.agent_group", "must be names separated by commas; %v", agent.ErrGroupName)
 	case slices.Contains(locations, "defined-agent") && r.AgentID == "":
 		d.errorf(section.Line, "active-response.agent_id", "is missing; the location defined-agent needs it")
 	case slices.Contains(locations, "defined-agent") && r.Agent() == 0:
@@ -131,6 +139,7 @@ func responseLocations(text string) (locations []string) {
 		{"server", []string{"server", "as", "analysisd"}},
 		{"local", []string{"local"}},
 		{"defined-agent", []string{"defined-agent"}},
+		{"defined-group", []string{"defined-group"}},
 		{"all", []string{"all", "any"}},
 	} {
 		if slices.ContainsFunc(location.words, func(word string) bool { return strings.Contains(text, word) }) {
@@ -179,6 +188,11 @@ func (a *Analysis) Command(name string) (command ResponseCommand, ok bool) {
 func (r *ActiveResponse) Agent() int {
 	id, _ := parseDigits(leadingDigits(r.AgentID))
 	return int(id)
+}
+
+// AgentGroups returns the names in <agent_group>.
+func (r *ActiveResponse) AgentGroups() []string {
+	return strings.FieldsFunc(r.AgentGroup, func(r rune) bool { return r == ',' || r <= ' ' })
 }
 
 // RuleIDs returns the ids in <rules_id>. As in Wazuh, the list ends before the first

@@ -147,6 +147,13 @@ const (
 	UnknownSilence Code = 2154
 	NotEphemeral   Code = 2160 // a group can't be made ephemeral
 
+	// Blocking and trusting addresses; Wazuh doesn't have these codes.
+	BlockRefused    Code = 2180 // an active response would block a protected address
+	NothingToBlock  Code = 2181 // a blocking program wouldn't find an address in its input
+	InvalidTrust    Code = 2182 // an address can't be trusted
+	UnknownTrust    Code = 2183 // the list of trusted addresses has no such entry
+	CommandDoubtful Code = 2184 // an active response was sent to an agent that may not know its name
+
 	DataStale       Code = 2090 // an agent's data may be incomplete or outdated; Wazuh doesn't have this code
 	DataUnreachable Code = 2091 // an agent's node hasn't answered; Wazuh doesn't have this code
 	CatchingUp      Code = 2092 // a starting worker may lack agents or their groups; Wazuh doesn't have this code

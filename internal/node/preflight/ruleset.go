@@ -111,7 +111,7 @@ func Unused(rules *ruleset.Ruleset, cfg *config.Config) []config.Problem {
 		unused.Responses(cfg, all), responseTargets(cfg), absentScripts(cfg), unused.Destinations(cfg, all))
 }
 
-// responseTargets warns about active responses whose agent or local program doesn't exist.
+// responseTargets warns about active responses whose agent, group or local program doesn't exist.
 func responseTargets(cfg *config.Config) (problems []config.Problem) {
 	for i := range cfg.Analysis.Responses {
 		r := &cfg.Analysis.Responses[i]
@@ -137,6 +137,12 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 			found := false
 			if _, err := keyadmin.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
 				warn("there is no agent %03d; correct <agent_id>", r.Agent())
+			}
+		case "defined-group":
+			for _, group := range r.AgentGroups() {
+				if _, err := os.Stat(filepath.Join(cfg.Home, layout.SharedDir, group)); os.IsNotExist(err) {
+					warn("there is no group %q; add it, or correct <agent_group>", group)
+				}
 			}
 		}
 	}

@@ -11,8 +11,8 @@ type Responses struct{ response.Stats }
 
 // Measure implements status.Measurer.
 func (s Responses) Measure(m status.Samples) {
-	m.Counters("responses_total", "Active responses that rules triggered, by result (sent, white_listed, refused, failed).", "result",
-		map[string]uint64{"sent": s.Sent, "white_listed": s.WhiteListed, "refused": s.Refused, "failed": s.Failed})
+	m.Counters("responses_total", "Active responses that rules triggered, by result (sent, white_listed, refused, absent, failed).", "result",
+		map[string]uint64{"sent": s.Sent, "white_listed": s.WhiteListed, "refused": s.Refused, "absent": s.Absent, "failed": s.Failed})
 }
 
 // Execd is the status of the active responses that run on this machine, as /status shows

@@ -60,6 +60,8 @@ type Pusher struct {
 
 	mu   sync.Mutex
 	busy map[string]*job // queued and running pushes, by agent id
+	// delivered has the sum of the last file that was sent whole since an agent's start, by agent id.
+	delivered map[string]string
 
 	sent, failed atomic.Uint64
 }
@@ -68,6 +70,7 @@ type Pusher struct {
 type job struct {
 	to     listener.Peer
 	groups string
+	sum    string // of the file, once it is open
 
 	mu      sync.Mutex // held while a message is sent
 	stopped bool
@@ -83,7 +86,7 @@ func New(c Config) *Pusher {
 	if c.Counts == nil {
 		c.Counts = new(traffic.Counts)
 	}
-	p := &Pusher{c: c, log: c.Log.With(logging.Task("Shared files")), busy: make(map[string]*job)}
+	p := &Pusher{c: c, log: c.Log.With(logging.Task("Shared files")), busy: make(map[string]*job), delivered: make(map[string]string)}
 	p.jobs, p.slots = make(chan *job, c.MaxQueued), make(chan struct{}, c.Parallel)
 	p.sums = sumCache{home: c.Home, changes: c.Changes, log: p.log, files: make(map[string]cachedSum)}
 	return p
@@ -112,12 +115,22 @@ func (p *Pusher) Push(to listener.Peer, groups string) {
 	}
 }
 
+// IsBehind reports whether an agent lacks its groups' present merged.mg: it has reported another sum,
+// and hasn't been sent the file since.
+func (p *Pusher) IsBehind(id, groups, reportedSum string) bool {
+	wanted, ok := p.Sum(groups)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return ok && wanted != reportedSum && wanted != p.delivered[id]
+}
+
 // Stop cancels the push to an agent, if any. No more of the file is sent after Stop
 // returns.
 func (p *Pusher) Stop(id string) {
 	p.mu.Lock()
 	j := p.busy[id]
 	delete(p.busy, id)
+	delete(p.delivered, id)
 	p.mu.Unlock()
 	if j != nil {
 		j.mu.Lock()
@@ -173,6 +186,9 @@ func (p *Pusher) serve(ctx context.Context, j *job) {
 	p.mu.Lock()
 	if p.busy[j.to.ID] == j {
 		delete(p.busy, j.to.ID)
+		if err == nil {
+			p.delivered[j.to.ID] = j.sum
+		}
 	}
 	p.mu.Unlock()
 	if err == nil {
@@ -211,6 +227,7 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 		return err
 	}
 	defer file.Close()
+	j.sum = sum
 	p.log.Debug(fmt.Sprintf("Sending file '%s/merged.mg' to agent '%s'.", j.groups, j.to.ID))
 	if err := p.sendMessage(ctx, j, fmt.Appendf(nil, "#!-up file %s merged.mg\n", sum)); err != nil {
 		return err

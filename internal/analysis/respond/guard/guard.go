@@ -105,6 +105,11 @@ func (g *Guard) WhyProtected(ctx context.Context, source string) string {
 	if reason := g.WhyTrusted(source); reason != "" {
 		return reason
 	}
+	return g.WhyNeeded(ctx, source)
+}
+
+// WhyNeeded is like WhyProtected, but ignores the list of trusted addresses.
+func (g *Guard) WhyNeeded(ctx context.Context, source string) string {
 	address, isAddress := ParseAddress(source)
 	if !isAddress || g.c.Machine == nil {
 		return ""

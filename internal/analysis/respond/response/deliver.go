@@ -5,12 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/module"
+	"testudo/internal/analysis/respond/guard"
 )
 
 const (
@@ -18,9 +18,6 @@ const (
 	maxQueued = 256
 	// relayers is the number of commands that can be relayed to other nodes at once.
 	relayers = 4
-	// pageSize is the number of agents in one reply of the database, which is limited to
-	// 64 KiB.
-	pageSize = 200
 	// lookupTime is how long an analysis worker waits for the database.
 	lookupTime = 2 * time.Second
 	// requestTime is the timeout for reading one page of agents from the database, and for
@@ -36,7 +33,7 @@ var (
 // agentRow holds the columns of an agent's database row that decide how a command is
 // formatted and routed.
 type agentRow struct {
-	ID      int
+	guard.Agent
 	Version string
 	Node    string `json:"node_name"`
 	Status  string `json:"connection_status"`
@@ -51,7 +48,7 @@ func (r *Responder) deliver(ctx context.Context, m *message, a *Alert) error {
 	case m.at(server), m.at(local) && a.Event.AgentID == "000":
 		r.send(module.ExecQueue, m.json)
 		return nil
-	case m.at(all):
+	case m.isForMany():
 		return enqueue(r.broadcasts, m)
 	case m.at(definedAgent):
 		return r.toAgent(ctx, m, m.Agent(), true)
@@ -89,15 +86,14 @@ func (r *Responder) toAgent(ctx context.Context, m *message, id int, anyNode boo
 	case len(rows) == 0:
 		return fmt.Errorf("there is no agent %03d", id)
 	}
+	if r.spares(ctx, m, r.ownCheck(m), rows[0]) {
+		return nil
+	}
 	isHere := rows[0].Node == r.c.Node && (rows[0].Status == "active" || rows[0].Status == "pending")
 	if !anyNode || isHere || r.c.Relay == nil {
 		return r.toListener(m, rows[0])
 	}
-	c, err := m.forRelay(rows[0])
-	if err != nil {
-		return fmt.Errorf("agent %03d isn't connected to this node: %w", id, err)
-	}
-	return enqueue(r.relays, c)
+	return r.queueRelays(m, rows[:1])
 }
 
 // toListener passes a command for an agent to this node's listener.
@@ -115,11 +111,7 @@ func (r *Responder) toListener(m *message, agent agentRow) error {
 func (r *Responder) Run(ctx context.Context) error {
 	var senders sync.WaitGroup
 	senders.Go(func() {
-		consume(ctx, r.broadcasts, func(m *message) {
-			if err := r.broadcast(ctx, m); err != nil {
-				r.fail(m.name, err)
-			}
-		})
+		consume(ctx, r.broadcasts, func(m *message) { r.failIf(m.name, r.broadcast(ctx, m)) })
 	})
 	for range relayers {
 		senders.Go(func() { consume(ctx, r.relays, func(c Command) { r.relay(ctx, c) }) })
@@ -139,39 +131,4 @@ func consume[T any](ctx context.Context, queue <-chan T, handle func(T)) {
 		case <-ctx.Done():
 		}
 	}
-}
-
-// broadcast sends a command to each agent that is connected to this node.
-func (r *Responder) broadcast(ctx context.Context, m *message) error {
-	for last := 0; ctx.Err() == nil; {
-		agents, err := r.activeAgents(ctx, last)
-		if err != nil {
-			return fmt.Errorf("list the agents after %03d: %w", last, err)
-		}
-		for _, agent := range agents {
-			if ctx.Err() != nil {
-				return errStopped
-			}
-			if err := r.toListener(m, agent); err != nil {
-				r.fail(m.name, err)
-			}
-			last = agent.ID
-		}
-		if len(agents) < pageSize {
-			return nil
-		}
-	}
-	return errStopped
-}
-
-// activeAgents returns the next page of this node's agents, after the id last.
-func (r *Responder) activeAgents(ctx context.Context, last int) ([]agentRow, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTime)
-	defer cancel()
-	// Truncate the version, because an agent can report one of any length.
-	request := fmt.Sprintf("global sql SELECT id, substr(version, 1, 40) AS version FROM agent "+
-		"WHERE id > %d AND connection_status = 'active' AND node_name = '%s' ORDER BY id LIMIT %d",
-		last, strings.ReplaceAll(r.c.Node, "'", "''"), pageSize)
-	rows, _, err := agentlabels.Rows[agentRow](ctx, r.c.Database, request)
-	return rows, err
 }

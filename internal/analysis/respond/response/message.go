@@ -43,10 +43,12 @@ type message struct {
 	alert string // the alert's JSON object
 	json  string // the command for this node and for agents from 4.2.0 on
 	line  string // the command for older agents
+
+	targets []string // the addresses that the response would act against
 }
 
 // newMessage builds the command for an alert. rendered is the alert's JSON object.
-func newMessage(d *definition, node string, a *Alert, rendered string) *message {
+func newMessage(d *definition, node string, a *Alert, rendered string, targets []string) *message {
 	text := jsontext.AppendRaw([]byte(`{"version":1,"origin":{"name":`), node)
 	text = jsontext.AppendRaw(append(text, `,"module":"wazuh-analysisd"},"command":`...), d.name)
 	text = append(text, `,"parameters":{"extra_args":[`...)
@@ -56,7 +58,11 @@ func newMessage(d *definition, node string, a *Alert, rendered string) *message 
 		}
 		text = jsontext.AppendRaw(text, argument)
 	}
-	return &message{definition: d, alert: rendered, json: string(text) + `],"alert":` + rendered + "}}", line: commandLine(d, a)}
+	m := &message{definition: d, alert: rendered, json: string(text) + `],"alert":` + rendered + "}}", line: commandLine(d, a)}
+	for _, target := range targets {
+		m.targets = append(m.targets, strings.Clone(target))
+	}
+	return m
 }
 
 // shellCharacters masks the characters that the programs of agents 4.2.0 to 4.2.4 would
@@ -84,7 +90,7 @@ func (m *message) forAgent(id int, version string) (string, error) {
 	if m.at(local) {
 		flags[1] = 'R'
 	}
-	if m.at(definedAgent) || m.at(all) {
+	if m.at(definedAgent) || m.isForMany() {
 		flags[2] = 'S'
 	}
 	return fmt.Sprintf("(local_source) [] %s %03d %s", flags, id, text), nil

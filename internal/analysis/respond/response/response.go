@@ -1,7 +1,7 @@
 // Package response sends active responses: commands that run on an agent or on this node
 // when a rule fires (docs/active-response.md).
 //
-// A command for a single machine is sent directly by the analysis worker. Commands for all
+// A command for a single machine is sent directly by the analysis worker. Commands for many
 // agents or for agents of other nodes take longer, so they wait in bounded queues for
 // [Responder.Run].
 package response
@@ -25,6 +25,7 @@ const (
 	local        = "local"
 	server       = "server"
 	definedAgent = "defined-agent"
+	definedGroup = "defined-group"
 	all          = "all"
 )
 
@@ -38,9 +39,12 @@ type Config struct {
 	// Publish is called with the responses' lines for ar.conf, whenever the settings are
 	// read. It may be nil.
 	Publish func(lines string)
-	// Relay sends a command to an agent that is connected to another node. If Relay is
+	// Relay sends a command to agents that are connected to other nodes. If Relay is
 	// nil, all commands go to this node's listener.
-	Relay func(ctx context.Context, c Command) error
+	Relay func(ctx context.Context, c Command) (Relayed, error)
+	// KnowsAllAgents reports whether the database has the present state of other nodes' agents, as
+	// the master's has. It may be nil.
+	KnowsAllAgents func() bool
 	// Guard knows the addresses that are protected like those of the white list. It may be nil.
 	Guard *guard.Guard
 }
@@ -62,6 +66,7 @@ type Stats struct {
 	Sent        uint64 `json:"sent"`         // passed to a local socket or to another node; counted once per receiver
 	WhiteListed uint64 `json:"white_listed"` // not sent, because the source is on the white list, or otherwise protected
 	Refused     uint64 `json:"refused"`      // not sent, because the user or source has suspicious characters
+	Absent      uint64 `json:"absent"`       // not sent to one of many agents, because it isn't connected
 	Failed      uint64 `json:"failed"`       // not sent for another reason, which is logged
 }
 
@@ -73,9 +78,9 @@ type Responder struct {
 	broadcasts chan *message
 	relays     chan Command
 
-	sent, whiteListed, refused, failed atomic.Uint64
-	badUsers, badSources, failures     logging.Recurring
-	spared                             logging.Refusals
+	sent, whiteListed, refused, absent, failed atomic.Uint64
+	badUsers, badSources, failures             logging.Recurring
+	spared, absences                           logging.Refusals
 }
 
 // New returns a Responder for the responses in the settings.
@@ -102,7 +107,7 @@ func (r *Responder) ForgetRules() { r.table.Load().byRule.Clear() }
 
 // Stats returns the counters.
 func (r *Responder) Stats() Stats {
-	return Stats{r.sent.Load(), r.whiteListed.Load(), r.refused.Load(), r.failed.Load()}
+	return Stats{r.sent.Load(), r.whiteListed.Load(), r.refused.Load(), r.absent.Load(), r.failed.Load()}
 }
 
 // Selects reports whether a rule triggers any response. The rule may be nil.
@@ -120,19 +125,16 @@ func (r *Responder) Respond(ctx context.Context, a *Alert) {
 		r.refused.Add(uint64(len(definitions)))
 		return
 	}
-	for _, source := range targetsOf(a.Event) {
-		if reason := r.whyProtected(ctx, t, source); reason != "" {
-			r.whiteListed.Add(uint64(len(definitions)))
-			text := "No active response against " + logging.Cut(source) + ": " + reason + "."
-			r.spared.Log(r.c.Log, slog.LevelInfo, text, slog.Int("rule", a.Verdict.Rule.ID))
-			return
-		}
-	}
-	rendered := a.render()
+	rendered := ""
 	for _, d := range definitions {
-		if err := r.deliver(ctx, newMessage(d, r.c.Node, a, rendered), a); err != nil {
-			r.fail(d.name, err)
+		targets := d.targetsOf(a.Event)
+		if r.isProtected(ctx, t, d, targets, a.Verdict.Rule) {
+			continue
 		}
+		if rendered == "" {
+			rendered = a.render()
+		}
+		r.failIf(d.name, r.deliver(ctx, newMessage(d, r.c.Node, a, rendered, targets), a))
 	}
 }
 
@@ -152,8 +154,11 @@ func (r *Responder) isCrafted(e *event.Event) (crafted bool) {
 	return crafted
 }
 
-// fail counts and logs a command that couldn't be sent.
-func (r *Responder) fail(command string, err error) {
+// failIf counts and logs a command that couldn't be sent. It does nothing if err is nil.
+func (r *Responder) failIf(command string, err error) {
+	if err == nil {
+		return
+	}
 	r.failed.Add(1)
 	r.failures.Fail(r.c.Log, slog.LevelError, "Can't send the active response "+command+".", slog.Any("err", err))
 }

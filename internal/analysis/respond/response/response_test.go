@@ -22,6 +22,7 @@ import (
 	"testudo/internal/analysis/respond/firewall"
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/errcode"
 )
 
 // fakeNode is the database and the sockets of a node called "here".
@@ -363,18 +364,18 @@ func TestRespond_AgentOfAnotherNode(t *testing.T) {
 				n.agents[1].Node, a.OfCluster = "there", test.ofCluster
 				r := n.responder(test.response)
 				var got, want []Command
-				r.c.Relay = func(_ context.Context, c Command) error {
+				r.c.Relay = func(_ context.Context, c Command) (Relayed, error) {
 					got = append(got, c)
-					return test.failure
+					return Relayed{Sent: 1}, test.failure
 				}
 				defer start(t, r)()
 				r.Respond(t.Context(), a)
 				synctest.Wait()
 				if test.relayed {
-					want = []Command{{2, "block60", []string{"-x", "a;b"}, []byte(`{"full_log":"x"}`)}}
+					want = []Command{{Agents: []int{2}, Name: "block60", Arguments: []string{"-x", "a;b"}, Alert: []byte(`{"full_log":"x"}`)}}
 				}
 				s := r.Stats()
-				if diff := cmp.Diff(want, got); diff != "" || len(got)+len(n.sent) != 1 || (s.Failed == 1) != (test.failure != nil) {
+				if diff := cmp.Diff(want, got, cmp.AllowUnexported(Command{})); diff != "" || len(got)+len(n.sent) != 1 || (s.Failed == 1) != (test.failure != nil) {
 					t.Errorf("counters %+v, sent %q, relayed (-want +got):\n%s", s, n.sent, diff)
 				}
 			})
@@ -392,10 +393,87 @@ func TestForRelay(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			m := &message{definition: &definition{}, alert: test.alert}
-			c, err := m.forRelay(agentRow{ID: 2, Version: test.version})
+			commands, err := m.forRelay([]agentRow{{ID: 2, Version: test.version}})
+			c := append(commands, Command{})[0]
 			if string(c.Alert) != test.want || (err != nil) != (test.want == "") {
 				t.Errorf("got %s, %v; want %s", c.Alert, err, test.want)
 			}
 		})
 	}
+}
+
+func TestRespond_SparesTheOwnerOfAnAddress(t *testing.T) {
+	for _, test := range []struct {
+		response config.ActiveResponse
+		program  string
+		want     Stats
+	}{
+		{at(local), "block.sh", Stats{WhiteListed: 1}},
+		{at(definedAgent), "firewall-drop", Stats{WhiteListed: 1}},
+		{at(all), "netsh.exe", Stats{Sent: 2, WhiteListed: 1}},
+		{at(local), "disable-account", Stats{Sent: 1}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n, a := nodeWith("Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5"), alertOf("002", "x")
+			n.agents[1].Reported = "192.0.2.17"
+			a.Event.Static.Set(event.SrcIP, "::FFFF:c000:211")
+			r := n.responder(test.response)
+			settings := r.Settings()
+			settings.Commands[0].Executable = test.program
+			r.Use(settings)
+			defer start(t, r)()
+			r.Respond(t.Context(), a)
+			synctest.Wait()
+			if r.Stats() != test.want {
+				t.Errorf("%s at %v: %+v, want %+v", test.program, test.response.Locations, r.Stats(), test.want)
+			}
+		})
+	}
+}
+
+func TestRespond_AllAgentsOfTheCluster(t *testing.T) {
+	for isMaster, want := range map[bool]struct {
+		relayed []int
+		stats   Stats
+	}{
+		true:  {[]int{2, 3}, Stats{Sent: 2, WhiteListed: 1, Absent: 2, Failed: 2}},
+		false: {[]int{2, 3, 4}, Stats{Sent: 2, WhiteListed: 1, Absent: 1, Failed: 2}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			n := nodeWith("Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.1.5")
+			n.agents[1].Node, n.agents[2].Node, n.agents[4].Node = "there", "yonder", "there"
+			n.agents[3].Status = "disconnected"
+			r := n.responder(at(all))
+			r.c.KnowsAllAgents = func() bool { return isMaster }
+			var relayed []int
+			r.c.Relay = func(_ context.Context, c Command) (Relayed, error) {
+				relayed = append(relayed, c.Agents...)
+				return Relayed{Sent: 1, Missed: []Missed{
+					{[]string{"007"}, errcode.New(errcode.AgentInactive, nil)},
+					{[]string{"008"}, errcode.New(errcode.BlockRefused, nil)},
+					{[]string{"yonder"}, errcode.New(errcode.UnknownNode, nil)},
+				}}, nil
+			}
+			defer start(t, r)()
+			r.Respond(t.Context(), alertOf("001", "x"))
+			synctest.Wait()
+			if !cmp.Equal(relayed, want.relayed) || r.Stats() != want.stats {
+				t.Errorf("master %t: relayed to %v with %+v, want %+v", isMaster, relayed, r.Stats(), want)
+			}
+		})
+	}
+}
+
+func TestRespond_GroupWithoutAgents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		response := at(definedGroup)
+		response.AgentGroup = "web"
+		r := nodeWith().responder(response)
+		defer start(t, r)()
+		r.Respond(t.Context(), alertOf("001", "x"))
+		synctest.Wait()
+		if r.Stats() != (Stats{Failed: 1}) {
+			t.Errorf("counters: %+v", r.Stats())
+		}
+	})
 }

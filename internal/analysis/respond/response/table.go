@@ -20,10 +20,15 @@ type definition struct {
 	name    string // the command's name plus the timeout, as in ar.conf
 	command config.ResponseCommand
 	groups  *match.Pattern // nil without a valid <rules_group>
+
+	blocks, mayBlock bool // see guard.Blocks and guard.MayBlock
 }
 
 // at reports whether the response's <location> names the given one.
 func (d *definition) at(location string) bool { return slices.Contains(d.Locations, location) }
+
+// isForMany reports whether the response is for all agents, or for those of groups.
+func (d *definition) isForMany() bool { return d.at(all) || d.at(definedGroup) }
 
 // extraArgs returns the words of the command's <extra_args>.
 func (d *definition) extraArgs() []string {
@@ -59,6 +64,7 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 		if d.command, ok = a.Command(r.Command); !ok {
 			continue
 		}
+		d.blocks, d.mayBlock = guard.Blocks(d.command.Executable), guard.MayBlock(d.command.Executable)
 		if r.RulesGroup != "" {
 			var err error
 			if d.groups, err = match.Compile(match.OSRegex, r.RulesGroup); err != nil {
@@ -78,14 +84,16 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 
 // targetsOf returns the addresses that a response to an event would act against.
 // Agents' programs read srcip in any letter case, and the source of a Windows event.
-func targetsOf(e *event.Event) (sources []string) {
+// Those that block take the destination of a Windows event without a source.
+func (d *definition) targetsOf(e *event.Event) (sources []string) {
 	source, hasSource := sourceOf(e)
 	if hasSource && (e.Windows == nil || !isConsole(source)) {
 		sources = append(sources, source)
 	}
 	for _, f := range e.Dynamic {
 		isWindows := strings.EqualFold(f.Name, "win.eventdata.ipAddress") && !isConsole(f.Value)
-		if isWindows || !hasSource && strings.EqualFold(f.Name, "srcip") {
+		isDestination := d.blocks && strings.EqualFold(f.Name, "win.eventdata.destinationIp")
+		if isWindows || isDestination || !hasSource && strings.EqualFold(f.Name, "srcip") {
 			sources = append(sources, f.Value)
 		}
 	}

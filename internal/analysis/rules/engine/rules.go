@@ -26,6 +26,7 @@ type rules struct {
 	hasUserRules bool          // some XML rule is the user's
 	locator      event.Locator // nil without GeoIP databases
 
+	trusted     trusted
 	scenarios   scenarios
 	frequencies frequencies
 	overCluster map[int]*node // frequency rules that count the events of all nodes (see ClusterGroup), by id
@@ -76,6 +77,7 @@ func compile(from *ruleset.Ruleset, roots []*node) *rules {
 		scanners:     from.Scanners,
 		tallies:      make([]*tally, len(from.Rules.All)),
 		sigma:        newSigmaRules(from.Sigma),
+		trusted:      newTrusted(from),
 		hasUserRules: slices.ContainsFunc(from.Rules.Rules, isUserRule),
 	}
 	r.byCategory = map[string][]*node{}

@@ -24,6 +24,9 @@ func (w *Worker) verdict() event.Verdict {
 func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	v := w.verdict()
 	v.Fired = int(hits)
+	if quiet := w.quietRule(r); quiet != nil {
+		return w.concludeQuietly(r, quiet, v)
+	}
 	remember := r.Level > 0
 	if remember && r.Counts != nil && r.Counts.IgnoresPerKey {
 		w.beginIgnoring(r.Counts)

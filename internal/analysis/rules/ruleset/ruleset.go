@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/analysis/rules/trust"
 	homes "testudo/internal/installation/home"
 	"testudo/internal/installation/wazuhversion"
 )
@@ -59,6 +60,8 @@ type Ruleset struct {
 	Decoders *decoder.Set
 	Rules    *rule.Tree
 	Sigma    *sigma.Set
+
+	Trusted *trust.List // may be nil
 
 	GeoIP         geoip.Set
 	GeoIPProblems []*Problem // the warnings about broken databases, and about rules that lack one
@@ -173,6 +176,7 @@ func (l *loading) load() (*Ruleset, error) {
 	rules.Lists = append(rules.Lists, placeholders...)
 	r := &Ruleset{Decoders: decoders, Rules: rules, Sigma: set, Scanners: l.scanners(), Size: l.size + set.Size}
 	l.addGeoIP(r)
+	l.addTrusted(r)
 	return r, nil
 }
 

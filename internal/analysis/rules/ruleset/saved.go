@@ -64,7 +64,7 @@ func (s *Source) pack(to io.Writer) error {
 }
 
 // ReadSaved reads layout.LastGoodRuleset below directory home. If the file doesn't exist, the error
-// matches fs.ErrNotExist. The result has the home's present GeoIP databases.
+// matches fs.ErrNotExist. The result has the home's present GeoIP databases and trusted addresses.
 func ReadSaved(home string) (*Source, error) {
 	archive, err := zip.OpenReader(filepath.Join(home, layout.LastGoodRuleset))
 	if err != nil {
@@ -81,6 +81,7 @@ func ReadSaved(home string) (*Source, error) {
 		}
 	}
 	s.GeoIP = readGeoIP(home)
+	s.Trusted = readTrusted(home)
 	return s, nil
 }
 

@@ -19,7 +19,8 @@ import (
 type Source struct {
 	Decoders, Lists, Rules, Sigma []File
 
-	GeoIP []GeoIPFile // not stored by Save
+	GeoIP   []GeoIPFile // not stored by Save
+	Trusted TrustedFile // not stored by Save
 
 	DefaultTimeframe int // see Settings
 	DecoderOrderSize int
@@ -46,10 +47,11 @@ func Read(home string, s Settings) (*Source, error) {
 	}
 	source.Sigma = readSigma(home, names)
 	source.GeoIP = readGeoIP(home)
+	source.Trusted = readTrusted(home)
 	return source, nil
 }
 
-// ReadXML is like Read, but skips the Sigma files and the GeoIP databases.
+// ReadXML is like Read, but skips the Sigma files, the GeoIP databases and the trusted addresses.
 func ReadXML(home string, s Settings) (*Source, error) {
 	decoders, err := s.decoders().files(home)
 	if err != nil {

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"syscall"
+
+	"testudo/internal/installation/layout"
 )
 
 // Stamp is a snapshot of a ruleset's settings and file metadata, used to detect
@@ -33,6 +35,9 @@ func NewStamp(home string, s Settings) Stamp {
 	for _, name := range slices.Concat(decoders, rules, sigma, s.ListPaths(), geoIPFiles(home)) {
 		stamp.files = append(stamp.files, NewFileStamp(InHome(home, name)))
 	}
+	if trusted := NewFileStamp(InHome(home, layout.TrustedList)); trusted.info != nil {
+		stamp.files = append(stamp.files, trusted)
+	}
 	return stamp
 }
 
@@ -54,6 +59,7 @@ func (s Stamp) Paths(home string) []string {
 	for _, dir := range geoIPDirs {
 		paths = append(paths, InHome(home, dir)+"/*")
 	}
+	paths = append(paths, InHome(home, layout.TrustedList))
 	for _, f := range s.files {
 		paths = append(paths, f.name)
 	}

@@ -104,6 +104,7 @@ type job struct {
 
 	isRecorded  bool   // see Answer.IsRecorded
 	unreachable bool   // see Call.Unreachable
+	isWithheld  bool   // see Call.Withheld
 	whyAlone    string // see Call.WhyAlone
 }
 
@@ -165,6 +166,7 @@ func (e *engine) resolve(ctx context.Context, j *job) reply {
 	case p.here:
 		return reply{outcome: e.run(ctx, j)}
 	default:
+		p = e.withhold(ctx, j, p)
 		return e.merge(j, p, e.fanOut(ctx, j, p))
 	}
 }
@@ -191,7 +193,7 @@ func (e *engine) fanOut(ctx context.Context, j *job, p plan) []reply {
 	silent := make([][]string, len(p.shares))
 	var wg sync.WaitGroup
 	for i, s := range p.shares {
-		part := &job{Request: partOf(j.Request, s), asker: j.asker}
+		part := &job{Request: partOf(j.Request, s), asker: j.asker, isWithheld: s.isWithheld}
 		hop := &j.record.Hops[i]
 		hop.Node = s.node
 		wg.Go(func() {

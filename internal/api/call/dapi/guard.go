@@ -109,5 +109,5 @@ func (e *engine) guard(ctx context.Context, j *job) (done func(result.Outcome), 
 
 // encode returns r as it is sent to the peer.
 func (l *link) encode(r *Request) []byte {
-	return r.encode(!l.e.master && l.s.PeerHas(session.FeatureGuarded))
+	return r.encode(!l.e.master && l.s.PeerHas(session.FeatureGuarded), !l.e.master && l.s.PeerIsTestudo())
 }

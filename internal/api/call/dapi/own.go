@@ -51,6 +51,7 @@ func Callable(module, name string) result.Callable {
 func (e *engine) Call(ctx context.Context, request *Request) Answer {
 	r := *request // copy it, because routing and running modify the request
 	r.Timeout = cmp.Or(r.Timeout, minTimeout)
+	r.Client, _ = ctx.Value(clientKey{}).(netip.Addr)
 	size, err := checkArgs(r.Args, e.cfg.RequestBytes)
 	if err != nil {
 		return Answer{Outcome: e.failed(&r, err)}
@@ -112,9 +113,6 @@ func (e *engine) askMaster(ctx context.Context, j *job) reply {
 	hop := &j.record.Hops[0]
 	j.Token = tokenOf(ctx)
 	records := e.MasterRecords()
-	if records {
-		j.Client, _ = ctx.Value(clientKey{}).(netip.Addr)
-	}
 	answer, err := e.askNode(ctx, j, hop, false)
 	hop.Took = time.Since(j.record.Began)
 	if errors.Is(err, errGone) {

@@ -47,6 +47,8 @@ type Agents interface {
 type share struct {
 	node   string
 	agents []string
+
+	isWithheld bool // see Call.Withheld
 }
 
 // plan lists the nodes that run a request (docs/internals/dapi.md#several-nodes).
@@ -239,7 +241,7 @@ func absent(t targets, found []AgentNode) (list []string) {
 func addShare(shares []share, node string, agents []string) []share {
 	i := slices.IndexFunc(shares, func(s share) bool { return s.node == node })
 	if i < 0 {
-		return append(shares, share{node, agents})
+		return append(shares, share{node: node, agents: agents})
 	}
 	shares[i].agents = append(shares[i].agents, agents...)
 	return shares

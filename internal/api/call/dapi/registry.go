@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
@@ -20,11 +21,13 @@ type Call struct {
 	Master       bool   // this node is the master
 	Permissions  rbac.Permissions
 	User         string
-	Nodes        []string // names of the cluster's nodes, as listed in the request
-	Broadcasting bool     // the request is for all nodes
-	Via          Via      // the restricted worker that has sent a LocalMaster request, if any
-	Unreachable  bool     // the master stands in for a node that gave no answer; see Function.NamesUnreachable
-	WhyAlone     string   // why this node must answer without the others, if it must; see Function.Feature
+	Nodes        []string   // names of the cluster's nodes, as listed in the request
+	Broadcasting bool       // the request is for all nodes
+	Via          Via        // the restricted worker that has sent a LocalMaster request, if any
+	Unreachable  bool       // the master stands in for a node that gave no answer; see Function.NamesUnreachable
+	Withheld     bool       // the master answers for agents of other nodes; see Function.Withholds
+	Client       netip.Addr // the address of the user's client. Only the master knows it, and not from a Wazuh worker
+	WhyAlone     string     // why this node must answer without the others, if it must; see Function.Feature
 
 	written []string // see Wrote
 }
@@ -46,6 +49,9 @@ type Function struct {
 	// NamesUnreachable makes the master run the function, with Call.Unreachable, for the agents of a
 	// node that gave no answer. The function then lists them as failed items.
 	NamesUnreachable bool
+	// Withholds returns those of the workers' agents for which the master must not pass a request on. The
+	// master runs the function for them with Call.Withheld, which then lists them as failed items. It may be nil.
+	Withholds func(ctx context.Context, c *Call, args result.Object, agents []string) []string
 	// Yields reports whether a configured Fallback should run the function now. It may be nil.
 	Yields func() bool
 	// Feature, if set, is announced by masters that have the function. A worker whose master can't

@@ -56,7 +56,7 @@ type Request struct {
 
 	// Token is the user's token in a request of a restricted worker. JSON leaves it out.
 	Token string
-	// Client is the address of that user's client, as the worker states it. JSON leaves it out too.
+	// Client is the address of the user's client, which a worker tells a Testudo master. JSON leaves it out too.
 	Client netip.Addr
 }
 
@@ -201,11 +201,11 @@ func readTimeout(r *Request, v json.RawMessage) error {
 }
 
 // JSON encodes the request for another node. Like Wazuh, it writes default values too.
-func (r *Request) JSON() []byte { return r.encode(false) }
+func (r *Request) JSON() []byte { return r.encode(false, false) }
 
 // encode is like JSON. With guarded, it writes the user's token in place of the user's name
-// and permissions.
-func (r *Request) encode(guarded bool) []byte {
+// and permissions. With withClient, it writes the address of the user's client.
+func (r *Request) encode(guarded, withClient bool) []byte {
 	o := make(result.Object, 0, len(fields))
 	raw := func(name string, v json.RawMessage) { o = append(o, result.Member{Name: name, Value: v}) }
 	put := func(name string, v any) { _ = o.Set(name, v) } // encoding these types can't fail
@@ -221,12 +221,12 @@ func (r *Request) encode(guarded bool) []byte {
 	put("basic_services", r.Services)
 	if guarded {
 		raw("token", jsontext.AppendUTF8(nil, r.Token))
-		if r.Client.IsValid() {
-			put("client", r.Client.String())
-		}
 	} else {
 		raw("rbac_permissions", r.Permissions.JSON())
 		put("current_user", r.User)
+	}
+	if withClient && r.Client.IsValid() {
+		put("client", r.Client.String())
 	}
 	put("broadcasting", r.Broadcasting)
 	put("nodes", append([]string{}, r.Nodes...))

@@ -92,17 +92,7 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 			done <- o
 			return
 		}
-		c := &Call{
-			Node:         e.cfg.Node,
-			Master:       e.master,
-			Permissions:  j.Permissions,
-			User:         j.User,
-			Nodes:        j.Nodes,
-			Broadcasting: j.Broadcasting,
-			Via:          j.via,
-			Unreachable:  j.unreachable,
-			WhyAlone:     j.whyAlone,
-		}
+		c := e.callOf(j)
 		o := e.callWriting(ctx, j, f, c)
 		if e.mustSettle(f, o) {
 			o = e.settle(ctx, j, o, c.written)
@@ -123,6 +113,22 @@ func (e *engine) runWithTimeout(ctx context.Context, j *job, f *Function, releas
 		return o
 	default:
 		return e.failed(j.Request, why)
+	}
+}
+
+func (e *engine) callOf(j *job) *Call {
+	return &Call{
+		Node:         e.cfg.Node,
+		Master:       e.master,
+		Permissions:  j.Permissions,
+		User:         j.User,
+		Nodes:        j.Nodes,
+		Broadcasting: j.Broadcasting,
+		Via:          j.via,
+		Unreachable:  j.unreachable,
+		Withheld:     j.isWithheld,
+		Client:       j.Client,
+		WhyAlone:     j.whyAlone,
 	}
 }
 

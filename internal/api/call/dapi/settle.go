@@ -16,7 +16,7 @@ const actionAddAgent = "agent:create"
 var changingActions = []string{
 	actionAddAgent, "agent:delete", "agent:modify_group",
 	"group:create", "group:delete", "group:update_config", "group:modify_assignments",
-	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete",
+	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete", "address:trust",
 	"security:create", "security:create_user", "security:update", "security:update_config", "security:delete",
 	"security:edit_run_as", "security:revoke",
 }
@@ -36,7 +36,7 @@ func (c *Call) Wrote(path string) { c.written = append(c.written, path) }
 // fileActions are the permissions of the functions that call Wrote.
 var fileActions = []string{
 	"group:create", "group:delete", "group:update_config", "manager:update_config", "cluster:update_config",
-	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete",
+	"rules:update", "rules:delete", "decoders:update", "decoders:delete", "lists:update", "lists:delete", "address:trust",
 }
 
 // callWriting is like call, and tells Config.Writing who changes which files.

@@ -4,26 +4,14 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
-	"io"
-	"io/fs"
-	"slices"
 	"strings"
 	"unicode"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/jsontext"
 )
-
-// commandsFile lists the active response commands, one per line: name, program,
-// timeout.
-const commandsFile = layout.SharedDir + "/" + arConfFile
-
-// maxCommandsBytes limits the size of commandsFile.
-const maxCommandsBytes = 1 << 20
 
 type commandArgs struct {
 	Agents    nameList        `json:"agent_list"`
@@ -48,20 +36,45 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 		s.finish(r)
 		return r, nil
 	}
-	inJSON, refusal := commandText(a, c.Node)
-	if _, ok := errors.AsType[*dapi.ArgumentError](refusal); ok {
-		return nil, refusal
+	command, refusal := x.checkCommand(ctx, c, a)
+	inJSON, err := commandText(command.name, a, c.Node)
+	if err != nil {
+		return nil, err
 	}
 	found, err := x.localAgents(ctx, r, s)
 	if err != nil {
 		return nil, err
 	}
-	err = x.sendToAgents(ctx, r, x.keepResponding(ctx, r, keepActive(r, found)), func(to agentState) (string, error) {
-		text, err := inJSON, refusal
-		if err == nil && olderThan(to.version, jsonSince) {
-			text, err = x.oldCommandText(a)
+	found = keepActive(r, found)
+	owners, err := x.owners(ctx, command, found)
+	if err != nil {
+		return nil, err
+	}
+	// Asking takes up to two seconds, which a configured response for many agents can't spare.
+	if !c.Withheld && refusal == nil && (c.User != ResponseUser || len(found) == 1) {
+		found = x.keepResponding(ctx, r, found)
+	}
+	noTarget := command.checkTarget(a)
+	err = x.sendToAgents(ctx, r, found, func(to agentState) (string, error) {
+		isOld := olderThan(to.version, jsonSince)
+		header := toAgent + "NNS " + to.id.String() + " "
+		switch {
+		case refusal != nil:
+			return "", refusal
+		case owners[to.id] != nil:
+			return "", owners[to.id]
+		case noTarget != nil && !isOld:
+			return "", noTarget
+		case c.Withheld:
+			return "", errcode.New(errcode.QueueSend, "the agent's state changed during the request; repeat it")
+		case isOld:
+			text, err := x.oldCommandText(command.name, a)
+			if err != nil {
+				return "", err
+			}
+			return header + text, x.doubtAbout(ctx, command, to.id)
 		}
-		return toAgent + "NNS " + to.id.String() + " " + text, err
+		return header + inJSON, x.doubtAbout(ctx, command, to.id)
 	})
 	if err != nil {
 		return nil, err
@@ -72,10 +85,7 @@ func (x *Changes) runCommand(ctx context.Context, c *dapi.Call, a commandArgs) (
 
 // commandText encodes the command as one line of JSON, the format for agents from 4.2.0
 // on.
-func commandText(a commandArgs, node string) (string, error) {
-	if err := checkCommand(a); err != nil {
-		return "", err
-	}
+func commandText(name string, a commandArgs, node string) (string, error) {
 	alert := bytes.NewBufferString("")
 	switch alerted := bytes.TrimSpace(a.Alert); {
 	case len(alerted) == 0 || string(alerted) == "null":
@@ -85,7 +95,7 @@ func commandText(a commandArgs, node string) (string, error) {
 	}
 	text := jsontext.AppendASCII([]byte(`{"version": 1, "origin": {"name": `), node)
 	text = append(text, `, "module": "API"}, "command": `...)
-	text = jsontext.AppendASCII(text, a.Command)
+	text = jsontext.AppendASCII(text, name)
 	text = append(text, `, "parameters": {"extra_args": [`...)
 	for i, argument := range a.Arguments {
 		if i > 0 {
@@ -99,16 +109,10 @@ func commandText(a commandArgs, node string) (string, error) {
 }
 
 // oldCommandText encodes the command for agents older than jsonSince: its name and
-// arguments, separated by spaces. The command must be listed in commandsFile unless it is
-// custom. In Wazuh releases whose API has no "custom" argument, a leading "!" marks a
-// custom command.
-func (x *Changes) oldCommandText(a commandArgs) (string, error) {
-	listed, err := x.commands()
-	if err != nil {
-		return "", err
-	}
-	custom := a.Custom || strings.HasPrefix(a.Command, "!") && !x.cfg.Reader.cfg.Release.Get().HasCustomCommands()
-	if !custom && !slices.Contains(listed, a.Command) {
+// arguments, separated by spaces. A program's name needs the argument "custom", in Wazuh
+// releases whose API has it.
+func (x *Changes) oldCommandText(name string, a commandArgs) (string, error) {
+	if strings.HasPrefix(name, "!") && !a.Custom && x.cfg.Reader.cfg.Release.Get().HasCustomCommands() || name == builtInCommand {
 		return "", errcode.New(errcode.CommandUnknown, nil)
 	}
 	arguments := "- -"
@@ -118,42 +122,5 @@ func (x *Changes) oldCommandText(a commandArgs) (string, error) {
 	if strings.ContainsFunc(arguments, unicode.IsControl) {
 		return "", errcode.New(errcode.QueueMessage, "control characters in an argument")
 	}
-	return a.Command + " " + arguments, nil
-}
-
-// checkCommand rejects an empty command, and a name that could escape the agent's
-// directory of active response programs.
-func checkCommand(a commandArgs) error {
-	if a.Command == "" {
-		return errcode.New(errcode.CommandMissing, nil)
-	}
-	name, _ := strings.CutPrefix(a.Command, "!")
-	if !fs.ValidPath(name) || name == "." || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f || r == '\\' }) {
-		return errcode.New(errcode.CommandUnknown, nil)
-	}
-	return nil
-}
-
-func (x *Changes) commands() (names []string, err error) {
-	file, err := x.cfg.Home.Open(commandsFile)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, errcode.Wrap(errcode.FileUnreadable, commandsFile, err)
-	}
-	defer file.Close()
-	content, err := io.ReadAll(io.LimitReader(file, maxCommandsBytes+1))
-	if len(content) > maxCommandsBytes {
-		return nil, errcode.New(errcode.FileUnreadable, commandsFile+" is larger than 1 MiB")
-	}
-	if err != nil {
-		return nil, errcode.Wrap(errcode.FileUnreadable, commandsFile, err)
-	}
-	for line := range strings.Lines(string(content)) {
-		if name, _, ok := strings.Cut(line, " "); ok {
-			names = append(names, name)
-		}
-	}
-	return names, nil
+	return name + " " + arguments, nil
 }

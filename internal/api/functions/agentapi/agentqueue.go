@@ -1,6 +1,7 @@
 package agentapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -65,7 +66,8 @@ func (l *agentQueue) send(ctx context.Context, text string) error {
 }
 
 // sendToAgents calls text to build a message for each agent, and sends it. Agents whose
-// message was sent become affected items of r; the others become failed items.
+// message was sent become affected items of r; the others become failed items. With the error
+// CommandDoubtful from text, the message is sent, and the agent still becomes a failed item.
 func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents []agentState, text func(a agentState) (string, error)) error {
 	if len(agents) == 0 {
 		return nil
@@ -78,8 +80,8 @@ func (x *Changes) sendToAgents(ctx context.Context, r *result.Affected, agents [
 	var reached []agent.ID
 	for _, a := range agents {
 		message, err := text(a)
-		if err == nil {
-			err = l.send(ctx, message)
+		if err == nil || errcode.Has(err, errcode.CommandDoubtful) {
+			err = cmp.Or(l.send(ctx, message), err)
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/errcode"
@@ -57,6 +58,10 @@ type ChangeConfig struct {
 	SocketTimeout time.Duration   // time limit for one exchange with a daemon; default 30 s
 	Log           *slog.Logger    // if nil, nothing is logged
 
+	// Guard knows the addresses that commands must not block. It may be nil.
+	Guard *guard.Guard
+	// LacksSharedFiles reports whether an agent of this node hasn't got its groups' present files. It may be nil.
+	LacksSharedFiles func(ctx context.Context, id agent.ID) bool
 	// GroupCreated is called with the name of each new group. It may be nil.
 	GroupCreated func(ctx context.Context, name string)
 }
@@ -118,14 +123,15 @@ func (x *Changes) agentFunctions() []dapi.Function {
 	restart := dapi.Permission{Action: "agent:restart", Resource: agentID}
 	upgrade := dapi.Permission{Action: "agent:upgrade", Resource: agentID}
 	own := dapi.Permission{Action: "cluster:read", Resource: nodeID}
+	command := f(moduleResponse, "run_command", dapi.DistributedMaster, dapi.Permission{Action: "active-response:command", Resource: agentID})
+	command.Withholds = x.withholdCommand
 	return []dapi.Function{
 		dapi.Typed(f(moduleAgent, "restart_agents", dapi.DistributedMaster, restart), x.restart),
 		dapi.Typed(f(moduleAgent, "restart_agents_by_group", dapi.DistributedMaster, read, restart), x.restartByGroup),
 		dapi.Typed(f(moduleAgent, "restart_agents_by_node", dapi.DistributedMaster, own, restart), x.restartByNode),
 		dapi.Typed(f(moduleAgent, "reconnect_agents", dapi.DistributedMaster,
 			dapi.Permission{Action: "agent:reconnect", Resource: agentID}), x.reconnect),
-		dapi.Typed(f(moduleResponse, "run_command", dapi.DistributedMaster,
-			dapi.Permission{Action: "active-response:command", Resource: agentID}), x.runCommand),
+		dapi.Typed(command, x.runCommand),
 		dapi.Typed(f(moduleAgent, "add_agent", dapi.LocalMaster,
 			dapi.Permission{Action: "agent:create", Resource: noResource}), x.addAgent),
 		dapi.Typed(f(moduleAgent, "delete_agents", dapi.LocalMaster,

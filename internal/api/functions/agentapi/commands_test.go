@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"testudo/internal/api/call/result"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/unixsock"
@@ -230,4 +231,34 @@ func TestCommands_ExternalDatabase(t *testing.T) {
 	w.expect(apiCall{function: restart, args: `{"agent_list": ["003", "002", "001"]}`}, `"001" | 1707 [002] `)
 	w.expect(apiCall{function: restart, args: `{"agent_list": ["001"]}`,
 		permissions: `{"rbac_mode": "white", "agent:restart": {"agent:group:web": "allow"}}`}, "Error 1000 - Wazuh Internal Error: this node has no agent database")
+}
+
+func TestCommand_ThatAgentsWouldDrop(t *testing.T) {
+	w := newFixture(t, "m3", allInDatabase)
+	w.listen()
+	w.put("etc/shared/ar.conf", "ban600 - firewall-drop - 600\n")
+	const alert = `, "alert": {"data": {"srcip": "192.0.2.7"}}`
+	for rest, want := range map[string]string{
+		`"firewall-drop"` + alert: "send ban600, or !firewall-drop,",
+		`"ban60"` + alert:         "send ban600, or !firewall-drop,",
+		`"host-deny"` + alert:     "send !host-deny,",
+		`"ban600"`:                "alert.data.srcip is missing",
+		`"!netsh.exe", "arguments": ["-", "192.0.2.7"]`:             "alert.data.srcip is missing",
+		`"!route-null", "alert": {"data": {"srcip": "10.0.0.0/8"}}`: "isn't one address",
+	} {
+		r, _ := w.ask(apiCall{function: command, args: `{"agent_list": ["001"], "command": ` + rest + `}`}).Result.(*result.Affected)
+		if r == nil || len(r.Failed) != 1 || !strings.Contains(r.Failed[0].Err.Error(), want) {
+			t.Errorf("%s: %+v, want %q", rest, r, want)
+		}
+	}
+	w.expect(apiCall{function: command, args: `{"agent_list": ["001"], "command": "ban600"` + alert + `}`}, `"001" `)
+	w.expect(apiCall{function: command, args: `{"agent_list": ["001"], "command": "mine.sh", "custom": true}`}, `"001" `)
+	if got := w.receive(2); !strings.Contains(got[0], `"ban600"`) || !strings.Contains(got[1], `"!mine.sh"`) {
+		t.Errorf("sent %q", got)
+	}
+
+	w.changes.cfg.LacksSharedFiles = func(_ context.Context, id agent.ID) bool { return id == 2 }
+	w.expect(apiCall{function: command, args: `{"agent_list": ["001", "002"], "command": "ban600"` + alert + `}`}, `"001" | 2184 [002] `)
+	w.expect(apiCall{function: command, args: `{"agent_list": ["002"], "command": "!firewall-drop"` + alert + `}`}, `"002" `)
+	w.receive(3)
 }

@@ -134,8 +134,8 @@ func FuzzCommandText(f *testing.F) {
 	f.Add("!x", "a\nb", `{"a": "\n"}`)
 	f.Add("!a/b", "\xff", `{}`)
 	f.Fuzz(func(t *testing.T, name, argument, alert string) {
-		text, err := commandText(commandArgs{Command: "!" + name, Arguments: []string{argument}, Alert: json.RawMessage(alert)}, "m3")
-		if err != nil {
+		text, err := commandText("!"+name, commandArgs{Arguments: []string{argument}, Alert: json.RawMessage(alert)}, "m3")
+		if err != nil || !isProgramName(name) {
 			return
 		}
 		if strings.ContainsFunc(text, unicode.IsControl) && !strings.ContainsFunc(alert, unicode.IsControl) {

@@ -1,9 +1,10 @@
 // Package editapi implements the API's functions that edit a file without overwriting a newer change,
-// and the functions for silences (docs/internals/page.md#editing).
+// and the functions for silences and trusted addresses (docs/internals/page.md#editing).
 package editapi
 
 import (
 	"context"
+	"sync"
 
 	"testudo/internal/analysis/author/rulecheck"
 	"testudo/internal/analysis/rules/ruleset"
@@ -51,10 +52,13 @@ type Config struct {
 }
 
 // API implements the functions.
-type API struct{ cfg Config }
+type API struct {
+	cfg      Config
+	trusting sync.Mutex // held while the trusted addresses change
+}
 
 // New returns an API for the node that cfg describes.
-func New(cfg Config) *API { return &API{cfg} }
+func New(cfg Config) *API { return &API{cfg: cfg} }
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
@@ -62,7 +66,7 @@ func (a *API) Functions() []dapi.Function {
 	f := func(module, name string, needs ...dapi.Permission) dapi.Function {
 		return dapi.Function{Module: module, Name: name, Type: dapi.LocalMaster, Feature: "edit", Needs: needs}
 	}
-	return []dapi.Function{
+	return append([]dapi.Function{
 		dapi.Typed(f(texts, "get_text", rules.read, decoders.read, lists.read, groups.read), a.getText),
 		// get_mistakes checks the permissions of update_text itself. Declaring them would make it wait for the ledger.
 		dapi.Typed(f(texts, "get_mistakes"), a.getMistakes),
@@ -73,7 +77,7 @@ func (a *API) Functions() []dapi.Function {
 		dapi.Typed(f(silences, "add_silence", rules.create, rules.read, agents), a.addSilence),
 		dapi.Typed(f(silences, "set_expiry", rules.create, rules.replace, rules.read, agents), a.setExpiry),
 		dapi.Typed(f(silences, "remove_silence", rules.replace, rules.read, agents), a.removeSilence),
-	}
+	}, a.trustFunctions()...)
 }
 
 // requireMaster fails on a worker, which gets a call only if its master can't run it.

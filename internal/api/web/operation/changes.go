@@ -67,6 +67,9 @@ var changes = map[string]audit.Change{
 	"setSilenceExpiry":    routine("Change expiry of silence"),
 	"removeSilence":       routine("Remove silence"),
 
+	"addTrustedAddress":    routine("Trust address"),
+	"removeTrustedAddress": routine("Remove trusted address"),
+
 	"putManagerConfig": routine("Write settings"),
 	"putNodeConfig":    routine("Write settings"),
 	"restartManager":   routine("Restart nodes"),

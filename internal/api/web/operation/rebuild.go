@@ -93,6 +93,7 @@ func Rebuild(r *dapi.Request, who auth.Identity, nodes func() []string) (Rebuilt
 	}
 	own := newRequest(o.call, args, who, names)
 	own.Wait, own.Timeout, own.Services = r.Wait, r.Timeout, r.Services
+	own.Client = r.Client
 	*r = *own
 	return Rebuilt{o, args}, true
 }

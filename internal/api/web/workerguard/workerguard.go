@@ -36,8 +36,8 @@ type Config struct {
 	Calls    dapi.Caller        // looks up the names for records
 	Nodes    func() []string    // returns the master and the connected workers
 	Commands operation.Commands // names the changes that commands make
-	// Relays reports whether the master's own settings send this response to this agent.
-	Relays func(response.Command) bool
+	// Relays is response.Command.Permitted, for the master's own settings.
+	Relays func(context.Context, response.Command) (agents []int, isDefined bool, _ error)
 }
 
 // Guard checks the requests of restricted workers. It is safe for concurrent use.
@@ -128,7 +128,7 @@ func (g *Guard) Check(ctx context.Context, via dapi.Via, r *dapi.Request) (done 
 		r.User = who.User
 		return nil, err
 	case r.Token == "" && function == runCommand:
-		return nil, g.checkResponse(r)
+		return nil, g.checkResponse(ctx, r)
 	case r.Token == "":
 		return nil, errcode.RunOnMasterOrLogIn(g.cfg.Node)
 	}

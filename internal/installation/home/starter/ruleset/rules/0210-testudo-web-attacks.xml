@@ -193,7 +193,7 @@
     <mitre>
       <id>T1505.003</id>
     </mitre>
-    <group>appsec,attack,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+    <group>appsec,attack,despite_trust,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
   <rule id="31550" level="6">
@@ -234,7 +234,7 @@
     <mitre>
       <id>T1552.001</id>
     </mitre>
-    <group>appsec,attack,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+    <group>appsec,attack,despite_trust,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>
 
   <rule id="98406" level="10" frequency="8" timeframe="120">
