@@ -58,6 +58,9 @@ func blockThroughThePage(t *testing.T, worker *apitest.Node) {
 			t.Errorf("%s: %s", path, html)
 		}
 	}
+	if text := user.get("/page/address?ip=" + blockedAddress).text(); !strings.Contains(text, "In force on 2 of 3") {
+		t.Errorf("the view of the address lacks its block: %s", text)
+	}
 	if log := worker.Read("logs/api-audit.log"); !strings.Contains(log, `"change":"Block address"`) || !strings.Contains(log, "id="+id) {
 		t.Errorf("the audit log lacks the block: %s", log)
 	}

@@ -38,6 +38,7 @@ func TestBrowser(t *testing.T) {
 		return
 	}
 	b.step("every view", func() { everyView(b) })
+	b.step("blocks", func() { tryBlock(b) })
 	b.step("hostile text stays text", func() { hostileText(b) })
 	b.step("filters", func() { tryFilters(b) })
 	b.step("time zone", func() { timesInOwnZone(b) })
@@ -77,8 +78,6 @@ func everyView(b *tab) {
 		{"address", "/page/address?ip=203.0.113.77", "Outside address"},
 		{"find", "/page/find?q=desk-04", "desk-045"},
 		{"groups", "/page/groups", "database"},
-		{"blocks", "/page/blocks", "Blocks"},
-		{"block-form", "/page/blocks/new?ip=203.0.113.9&agent=001", "Block an address"},
 		{"sources", "/page/sources", "Sources"},
 		{"trusted", "/page/trusted", "Trusted addresses"},
 		{"trust-form", "/page/trusted/new?ip=192.0.2.50", "Trust an address"},
@@ -104,6 +103,32 @@ func everyView(b *tab) {
 		b.until("innerWidth === 360 && !document.querySelector('.filters details[open]')")
 		checkLayout(b, v.name+"-narrow-dark", true)
 	}
+}
+
+// tryBlock blocks an address with one click, looks at the three views, and lifts the block.
+func tryBlock(b *tab) {
+	look := func(name string) {
+		b.resize(360)
+		b.setScheme("dark")
+		b.until("innerWidth === 360")
+		checkLayout(b, name+"-narrow-dark", true)
+		b.resize(1280)
+		b.setScheme("light")
+		b.until("innerWidth === 1280")
+		checkLayout(b, name, false)
+	}
+	b.open("/page/blocks/new?ip=203.0.113.9&reason=Guessed+passwords&back=/page/alerts")
+	look("block-form")
+	b.click("main button.risky")
+	b.sees("#block", "Guessed passwords")
+	b.until("document.querySelector('#back').pathname === '/page/alerts'")
+	look("block")
+	b.open("/page/blocks")
+	look("blocks")
+	b.click("#blocks tbody a")
+	b.sees("#block", "It lasts until")
+	b.click("main form[action$=lift] button")
+	b.sees("#block", "lifted it")
 }
 
 // layoutProblems is a JavaScript function that lists the layout faults of a page.

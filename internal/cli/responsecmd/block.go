@@ -170,9 +170,9 @@ func (c *Unblock) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	var texts []string
-	for _, b := range lifted {
-		texts = append(texts, describeBlock(b, e.Width()))
+	texts := make([]string, len(lifted))
+	for i, b := range lifted {
+		texts[i] = describeBlock(b, e.Width())
 	}
 	if len(lifted) > 0 {
 		e.Record.Details.Add("ip", lifted[0].IP.String())
