@@ -20,9 +20,11 @@ import (
 
 	"testudo/internal/agents/db/removedagents"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/api/functions/posture"
 	"testudo/internal/cluster/election/masterport"
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/sigmarefresh"
 	"testudo/internal/feature/sourcewatch"
 	"testudo/internal/feature/statetables"
@@ -64,6 +66,10 @@ func sample(d *ledger.Declaration, n int) ledger.Records {
 		return ledger.Records{marker(n): []byte(`{"agent_id":"001"}`)}
 	case sigmarefresh.Table:
 		return ledger.Records{marker(n): []byte(`{"version":1}`)}
+	case posture.Table:
+		return ledger.Records{"1/2026-01-0" + strconv.Itoa(n): fmt.Appendf(nil, `{"marker":%q}`, marker(n))}
+	case blocking.Table:
+		return ledger.Records{"block/" + marker(n): []byte(`{"version":1,"ip":"192.0.2.7"}`)}
 	case ledger.GapsTable:
 		return ledger.Records{"1/" + marker(n): []byte(`[]`)}
 	}
