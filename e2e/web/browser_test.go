@@ -199,7 +199,7 @@ func tabTo(b *tab, selector string) {
 }
 
 func tryKeyboard(b *tab) {
-	b.open("/page/alerts")
+	b.open("/page/alerts?view=groups")
 	b.searched("64 alerts")
 	b.press("/")
 	b.until("document.activeElement.name === 'query'")
