@@ -8,6 +8,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/api/functions/editapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/logging"
 )
@@ -101,7 +102,7 @@ func blockFormPath(ip, reason, back string) string {
 
 // trustPath returns the URL of the form that trusts an address, or "" if the user may not.
 func (r *request) trustPath(ip, back string) string {
-	if !r.who.Permissions.AllowsAny("lists:update") {
+	if !editapi.MayTrust(r.who.Permissions) {
 		return ""
 	}
 	return prefix + "trusted/new?" + url.Values{"ip": {ip}, "back": {back}}.Encode()
