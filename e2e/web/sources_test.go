@@ -101,11 +101,11 @@ func TestSources_AcrossAFailover(t *testing.T) {
 	// Neither agent has enough lines by itself.
 	queueEvents(t, worker, 60, "1:[001] ("+keyOf(1).Name+") any->/shop.log:order 7")
 	queueEvents(t, worker, 60, "1:[002] ("+keyOf(2).Name+") any->/shop.log:order 7")
-	isNamed := func() bool { return strings.Contains(user.get("/page/").text(), "/shop.log on 2 agents") }
+	isNamed := func() bool { return strings.Contains(user.get("/page/nodes").text(), "/shop.log on 2 agents") }
 	c.Wait("one finding for both agents", isNamed)
 	shop := source.Source{Kind: source.File, Name: "/shop.log", AgentID: "001", AgentName: keyOf(1).Name}
 	user.post(user.get("/page/sources"), "/page/sources/"+shop.Key()+"/accept", url.Values{"log": {shop.Name}})
-	c.Wait("the finding ends", func() bool { return !strings.Contains(user.get("/page/").text(), "/shop.log") })
+	c.Wait("the finding ends", func() bool { return !strings.Contains(user.get("/page/nodes").text(), "/shop.log") })
 
 	first.Stop()
 	await("gate1", "60 accepted [{"+first.Name+" it isn't connected}]")
