@@ -122,7 +122,7 @@ func TestBrowser_TeamDealsWithABreakIn(t *testing.T) {
 	b.step("the report shows all that", func() {
 		b.open("/page/report?since=1d")
 		for _, text := range []string{"sso:analyst-1 took", note, "sso:analyst-2 closed", "Host rebuilt", "Reopened"} {
-			b.sees("#closed .story", text)
+			b.sees("#closed table", text)
 		}
 		b.sees("main", "alerts of "+master.Name+" are missing")
 		b.photograph("report-team")

@@ -31,7 +31,7 @@ func (o *office) dealWithBreakIn(t *testing.T, admin *siteUser) {
 	act(analyst, "take", "")
 	act(analyst, "note", hostile)
 	act(admin, "close", "password changed")
-	expectView(t, admin.get(periodReport), 200, "Now Closed", "counting its alerts since", "!Reopened")
+	expectView(t, admin.get(periodReport), 200, "Last action: wazuh closed 1 alert at", "on db-01 Closed", "rules and hosts since", "!Reopened")
 	attack()
 }
 
@@ -39,8 +39,8 @@ func (o *office) dealWithBreakIn(t *testing.T, admin *siteUser) {
 func testPeriodReport(t *testing.T, o *office, admin *siteUser) {
 	o.dealWithBreakIn(t, admin)
 	all := admin.get(periodReport)
-	expectView(t, all, 200, "Break-in as root Rule 100102 on db-01", "analyst-1 took 1 alert", hostile, "wazuh closed 1 alert: Expected: password changed",
-		"Now Reopened: 1 alert is open", "PCI DSS: ", "curl to 7.88.1-10", "Passes on Ensure", "not scanned (003 desk-003)", "desk-003 (003): never connected",
+	expectView(t, all, 200, "incident is still open", "Rule 100102 on db-01", "analyst-1 took 1 alert", hostile, "wazuh closed 1 alert: Expected: password changed",
+		"Reopened: 1 alert is open", "PCI DSS: ", "10.2.4 Log of refused access", "curl to 7.88.1-10", "Passes on Ensure", "not scanned (003 desk-003)", "desk-003 (003): never connected",
 		"!Unknown.", "!agent 000")
 	if strings.Contains(all.html, "<script>window") {
 		t.Error("a note became markup")

@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/coverage"
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/report"
@@ -122,6 +123,10 @@ func (h *Handler) reportCluster(r *request, progress func(float64)) report.Clust
 			}
 			var answer struct{ Data inbox.History }
 			return &answer.Data, get(ctx, "/alerts/inbox/history", query, &answer)
+		},
+		Blocks: func(ctx context.Context) (*block.List, error) {
+			var answer struct{ Data block.List }
+			return &answer.Data, get(ctx, "/blocks", url.Values{"limit": {"100000"}}, &answer)
 		},
 		Sources: func(ctx context.Context, match string) (source.List, error) {
 			var answer struct{ Data source.List }

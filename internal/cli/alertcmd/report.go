@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/webui"
 	"testudo/internal/api/webui/report"
@@ -28,7 +29,8 @@ type Report struct {
 
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*Report) Help() string {
-	return "The report has the alerts by level and by compliance tag, what was closed and by whom, what to patch, failing checks, " +
+	return "The report opens with a one-page summary. It then has what is open, incidents, actions, " +
+		"the alerts by level and by compliance control, what to patch, failing checks, " +
 		"silent sources, and gaps in the data. The exit code is 3 if it was written, but is incomplete."
 }
 
@@ -104,6 +106,7 @@ func collectReport(ctx context.Context, node ctl.Target, scope report.Scope, sta
 	return report.Collect(ctx, report.Cluster{
 		Alerts:   alerts.Ask,
 		History:  node.InboxHistory,
+		Blocks:   func(ctx context.Context) (*block.List, error) { return node.Blocks(ctx, "", false) },
 		Fleet:    node.Fleet,
 		Sources:  node.Sources,
 		Coverage: node.Coverage,

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	notableGroups = 10
-	maxLevels     = 100
-	maxTags       = 40 // of one standard
+	notableRows = 15
+	maxLevels   = 100
+	maxTags     = 40 // of one standard
 )
 
 // The queries for alerts that tell of gaps in the data (docs/reference/health-alerts.md).
@@ -31,9 +31,9 @@ const (
 	outageQuery = "rule:(203 or 204 or 504 or 506)" // an agent's buffer is full, or the agent has disconnected or stopped
 )
 
-// Alerts holds the counts of the period. Its rows are the groups that most deserve a look.
+// Alerts holds the counts of the period.
 type Alerts struct {
-	Table[searchapi.Group]
+	Limits
 	searchapi.Totals
 	Levels []Level   // the highest first
 	Oldest time.Time // set if the stored alerts begin only after the period's start
@@ -44,14 +44,16 @@ type Level struct{ Level, Count int }
 
 // Standard holds the counts of one standard's tags.
 type Standard struct {
-	Name   string
-	Tagged int // alerts with at least one of its tags
-	alertsearch.Top
+	Name     string
+	Tagged   int // alerts with at least one of its tags
+	Controls []Control
+	More     bool // there are further controls
 }
 
-var standards = []struct{ name, field string }{
-	{"PCI DSS", "rule.pci_dss"}, {"NIST 800-53", "rule.nist_800_53"}, {"HIPAA", "rule.hipaa"}, {"GDPR", "rule.gdpr"},
-	{"TSC", "rule.tsc"}, {"GPG 13", "rule.gpg13"}, {"CIS", "rule.cis"},
+// Control is the number of alerts with one tag.
+type Control struct {
+	Tag, Title string // Title is empty for a tag that no shipped rule has
+	Count      int
 }
 
 // bound formats one end of a period.
@@ -83,7 +85,7 @@ func (c *collector) search(ctx context.Context, l *Limits, r searchapi.Request) 
 		l.Failure = c.ask.Explain(err)
 		return nil
 	}
-	if a.Search == nil || len(a.Fields) != len(r.Fields) || a.Totals == nil && r.Operation != searchapi.List {
+	if a.Search == nil || len(a.Fields) != len(r.Fields) || a.Totals == nil && r.Operation == searchapi.Top {
 		l.Failure = "The node’s answer has no results."
 		return nil
 	}
@@ -117,15 +119,6 @@ func (c *collector) addAlerts(ctx context.Context) {
 		s.Levels = append(s.Levels, Level{level, v.Count})
 	}
 	slices.SortFunc(s.Levels, func(a, b Level) int { return b.Level - a.Level })
-	c.addGroups(ctx, &s.Table, "level:>="+strconv.Itoa(alertsearch.Medium), notableGroups)
-}
-
-func (c *collector) addGroups(ctx context.Context, t *Table[searchapi.Group], query string, limit int) {
-	r := searchapi.Request{Operation: searchapi.Groups, Query: c.inGroup(query), Limit: limit}
-	if a := c.search(ctx, &t.Limits, r); a != nil {
-		t.Rows = a.Groups
-		t.IsCut = a.More
-	}
 }
 
 // addCompliance reads the tags from the alerts, because the rules may have changed since.
@@ -144,13 +137,22 @@ func (c *collector) addCompliance(ctx context.Context) {
 			t.Gaps = append(t.Gaps, "The counts of "+standards[i].name+" may be too low by "+strconv.Itoa(top.Uncertain)+".")
 		}
 		if len(top.Values) > 0 {
-			t.Rows = append(t.Rows, Standard{standards[i].name, a.Totals.All - top.Missing, top})
+			t.Rows = append(t.Rows, standards[i].count(top, a.Totals.All))
 		}
 	}
 }
 
-// addIncidents lists the period's alerts about missing data. A node's trouble concerns every group.
-func (c *collector) addIncidents(ctx context.Context) {
+// count names the controls among the tags of some alerts.
+func (s *standard) count(tags alertsearch.Top, alerts int) Standard {
+	counted := Standard{Name: s.name, Tagged: alerts - tags.Missing, More: tags.More}
+	for _, tag := range tags.Values {
+		counted.Controls = append(counted.Controls, Control{tag.Value, s.titles[tag.Value], tag.Count})
+	}
+	return counted
+}
+
+// addLosses lists the period's alerts about missing data. A node's trouble concerns every group.
+func (c *collector) addLosses(ctx context.Context) {
 	c.addList(ctx, &c.Silences, c.inGroup(silenceQuery))
 	c.addList(ctx, &c.Losses, "("+c.inGroup(dropQuery)+") or ("+lossQuery+")")
 	if c.hidesNodes {
@@ -160,7 +162,11 @@ func (c *collector) addIncidents(ctx context.Context) {
 	if c.members == nil { // so it is unknown whether the user may read agent 000
 		c.Losses.Gaps = append(c.Losses.Gaps, c.Absent.Failure)
 	}
-	c.addGroups(ctx, &c.Outages, outageQuery, maxRows)
+	outages := searchapi.Request{Operation: searchapi.Groups, Query: c.inGroup(outageQuery), Limit: maxRows}
+	if a := c.search(ctx, &c.Outages.Limits, outages); a != nil {
+		c.Outages.Rows = a.Groups
+		c.Outages.IsCut = a.More
+	}
 }
 
 func (c *collector) addList(ctx context.Context, t *Table[searchapi.Item], query string) {

@@ -13,7 +13,7 @@ type Coverage struct {
 }
 
 func (c *collector) addCoverage(ctx context.Context) {
-	r, err := c.ask.Coverage(ctx, coverage.Query{Group: c.Group, Limit: 1})
+	r, err := c.ask.Coverage(ctx, coverage.Query{Group: c.Group, Limit: summaryRows})
 	if err != nil {
 		c.Coverage.Failure = c.ask.Explain(err)
 		return

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/errcode"
+	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/lifecycle"
 )
 
@@ -90,8 +91,51 @@ func (c *collector) ephemeralTest(ctx context.Context) func(Agent) bool {
 	}
 }
 
-func askFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Question[R], permission string) (f Facts[R]) {
-	a, err := awaitFleet(ctx, c, q)
+// Exploited holds the known exploited CVEs that nobody has accepted, with or without a fix.
+type Exploited struct {
+	Limits
+	CVEs    []string
+	Updates []string // the names of their packages
+}
+
+func (c *collector) addVulnerabilities(ctx context.Context) {
+	const permission = "vulnerability:read"
+	c.Updates = askFleet(ctx, c, fleetapi.Updates, maxRows, permission)
+	if c.Updates.Failure != "" {
+		return
+	}
+	if c.Updates.Coverage.HasUncovered() {
+		c.Uncovered = askFleet(ctx, c, fleetapi.UncoveredPackages, maxRows, permission)
+	}
+	s := &c.Exploited
+	for _, status := range []fleetapi.Status{fleetapi.Fixable, fleetapi.Unfixed} {
+		query := fleetapi.Query{Group: c.Group, Status: status, IsExploited: true}
+		_, err := fleetapi.Each(ctx, c.ask.Fleet, fleetapi.CVEs, query, func(cve fleetapi.CVE) error {
+			s.CVEs = distinct.Append(s.CVEs, cve.ID)
+			s.Updates = distinct.Append(s.Updates, cve.Updates...)
+			return nil
+		})
+		if err != nil {
+			s.Failure = c.explainFleet(err, permission)
+		}
+	}
+}
+
+func (c *collector) addChecks(ctx context.Context) {
+	s := &c.Checks
+	*s = askFleet(ctx, c, fleetapi.Checks, fleetapi.MaxRows, "sca:read")
+	for _, check := range s.Rows {
+		c.FailedChecks += check.Failed
+	}
+	if s.IsCut {
+		s.Gaps = append(s.Gaps, "More checks fail than the report can count.")
+	}
+	s.Rows = s.Rows[:min(len(s.Rows), maxRows)]
+	s.IsCut = s.Total > len(s.Rows)
+}
+
+func askFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Question[R], limit int, permission string) (f Facts[R]) {
+	a, err := awaitFleet(ctx, c, q, limit)
 	if err != nil {
 		f.Failure = c.explainFleet(err, permission)
 		f.IsOff = fleetapi.IsScanningOff(err)
@@ -122,11 +166,11 @@ func (c *collector) explainFleet(err error, permission string) string {
 }
 
 // awaitFleet repeats a question while the nodes make progress in reading their agents' facts.
-func awaitFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Question[R]) (*fleetapi.Answer[R], error) {
+func awaitFleet[R fleetapi.Row](ctx context.Context, c *collector, q fleetapi.Question[R], limit int) (*fleetapi.Answer[R], error) {
 	covered := 0
 	grown := time.Now()
 	for {
-		a, err := fleetapi.Ask(ctx, c.ask.Fleet, q, fleetapi.Query{Group: c.Group, Limit: maxRows})
+		a, err := fleetapi.Ask(ctx, c.ask.Fleet, q, fleetapi.Query{Group: c.Group, Limit: limit})
 		if err != nil || !a.IsPending {
 			return a, err
 		}

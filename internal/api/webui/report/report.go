@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/coverage"
 	"testudo/internal/analysis/input/source"
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/searchapi"
@@ -33,6 +34,8 @@ var ErrNoMembers = errors.New("the group doesn't exist, or has no agent that you
 type Cluster struct {
 	Alerts  func(context.Context, searchapi.Request) (*searchapi.Answer, error)
 	History func(context.Context, inbox.HistoryQuery) (*inbox.History, error)
+	// Blocks returns all blocks of addresses that the master lists.
+	Blocks  func(context.Context) (*block.List, error)
 	Sources func(ctx context.Context, match string) (source.List, error)
 	// Coverage returns the kinds of events that the agents send.
 	Coverage func(context.Context, coverage.Query) (*coverage.Report, error)
@@ -85,7 +88,7 @@ type Table[R any] struct {
 	Limits
 	Rows  []R
 	IsCut bool // further rows exist
-	Total int  // with IsCut, the number of all rows; 0 if unknown
+	Total int  // the number of all rows; 0 if unknown
 }
 
 func (t *Table[R]) keep(rows []R, limit int) {
@@ -102,17 +105,23 @@ type Report struct {
 	// These describe the period.
 	Alerts     Alerts
 	Compliance Table[Standard]
-	Closings   Closings
+	Notable    Rows // open and closed alike
+	Incidents  Table[Incident]
+	Actions    Actions
+	Blocks     Table[*block.Block]
 	Silences   Table[searchapi.Item]
 	Losses     Table[searchapi.Item]
 	Outages    Table[searchapi.Group]
 
 	// These describe the present.
-	Updates   Facts[fleetapi.Update]
-	Uncovered Facts[fleetapi.UncoveredPackage] // asked for only if Updates has some
-	Checks    Facts[fleetapi.Check]
-	Silent    Table[source.Item]
-	Absent    Table[Agent]
+	Open         Rows
+	Exploited    Exploited
+	Updates      Facts[fleetapi.Update]
+	Uncovered    Facts[fleetapi.UncoveredPackage] // asked for only if Updates has some
+	Checks       Facts[fleetapi.Check]
+	FailedChecks int // a check counts once for each agent
+	Silent       Table[source.Item]
+	Absent       Table[Agent]
 
 	Coverage Coverage // of the last week
 }
@@ -139,12 +148,16 @@ func (r *Report) Lacks() (lacks []Lack) {
 			}
 		}
 	}
+	add("Still open", r.Open.Limits)
+	add("Incidents", r.Incidents.Limits)
 	add("Alerts", r.Alerts.Limits)
 	add("Compliance tags", r.Compliance.Limits)
-	add("What was closed", r.Closings.Limits)
+	add("Actions", r.Actions.Limits)
+	add("Actions", r.Blocks.Limits)
 	if !r.Updates.IsOff {
 		add("What to patch", r.Updates.Limits)
 	}
+	add("What to patch", r.Exploited.Limits)
 	add("What to patch", r.Uncovered.Limits)
 	add("Failing checks", r.Checks.Limits)
 	add("Coverage", r.Coverage.Limits)
@@ -183,13 +196,13 @@ func Collect(ctx context.Context, cluster Cluster, scope Scope) (*Report, error)
 		return nil, cmp.Or(ctx.Err(), ErrNoMembers)
 	}
 	c.addCompliance(ctx)
-	c.addClosings(ctx)
+	c.addActions(ctx)
+	c.addBlocks(ctx)
 	c.addIncidents(ctx)
-	c.Updates = askFleet(ctx, c, fleetapi.Updates, "vulnerability:read")
-	if c.Updates.Coverage.HasUncovered() {
-		c.Uncovered = askFleet(ctx, c, fleetapi.UncoveredPackages, "vulnerability:read")
-	}
-	c.Checks = askFleet(ctx, c, fleetapi.Checks, "sca:read")
+	c.addOpen(ctx)
+	c.addLosses(ctx)
+	c.addVulnerabilities(ctx)
+	c.addChecks(ctx)
 	c.addCoverage(ctx)
 	c.addSilentSources(ctx)
 	return c.Report, ctx.Err()
