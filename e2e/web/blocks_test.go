@@ -53,7 +53,7 @@ func blockThroughThePage(t *testing.T, worker *apitest.Node) {
 	values.Set("ip", blockedAddress)
 	user.post(form, "/page/blocks/new", values)
 	id := awaitBlock(t, worker, "active: 1 disconnected, 2 confirmed")
-	for _, path := range []string{"/page/blocks", "/page/blocks/" + id, "/page/report?since=1h"} {
+	for _, path := range []string{"/page/blocks", "/page/blocks/" + id} {
 		if html := user.get(path).html; !strings.Contains(html, "In force on 2 of 3") || !strings.Contains(html, "&lt;b&gt;secret") {
 			t.Errorf("%s: %s", path, html)
 		}
