@@ -4,9 +4,8 @@ package web
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -76,9 +75,7 @@ func checkFullSummary(b *tab) {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(file) }))
-	defer server.Close()
-	runAction(b, chromedp.Navigate(server.URL))
+	runAction(b, chromedp.Navigate("data:text/html;base64,"+base64.StdEncoding.EncodeToString(file)))
 	b.evaluate(fmt.Sprintf("document.querySelector('.paper').style.width = '%dpx'", width))
 	b.until(fmt.Sprintf("document.querySelector('.first-page').offsetHeight <= %d", height))
 }
