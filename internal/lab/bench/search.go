@@ -181,16 +181,24 @@ func (b *searchBench) searchAll(ctx context.Context, run *SearchRun) error {
 		return err
 	}
 	run.PeakRSS = usage.PeakRSS // before the login, whose check of the password takes much memory
-	return b.measureAddressView(ctx, run)
+	return b.measureViews(ctx, run)
 }
+
+// maxRepeats is how often a quick search is timed.
+const maxRepeats = 9
 
 // measure adds the times of a search to run.
 func (b *searchBench) measure(run *SearchRun, name string, search func() error) error {
+	return b.measureUpTo(maxRepeats, run, name, search)
+}
+
+// measureUpTo is like measure, with a limit for the repetitions.
+func (b *searchBench) measureUpTo(limit int, run *SearchRun, name string, search func() error) error {
 	before, err := b.node.Usage()
 	if err != nil {
 		return err
 	}
-	ms, err := repeatSearch(search)
+	ms, err := repeatSearch(limit, search)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -200,9 +208,9 @@ func (b *searchBench) measure(run *SearchRun, name string, search func() error) 
 	return err
 }
 
-// repeatSearch returns the times of up to nine runs within about five seconds.
-func repeatSearch(search func() error) (ms Samples, err error) {
-	for began := time.Now(); len(ms) < 9 && time.Since(began) < 5*time.Second; {
+// repeatSearch returns the times of up to limit runs within about five seconds.
+func repeatSearch(limit int, search func() error) (ms Samples, err error) {
+	for began := time.Now(); len(ms) < limit && time.Since(began) < 5*time.Second; {
 		start := time.Now()
 		if err := search(); err != nil {
 			return nil, err
@@ -310,6 +318,7 @@ func (r *SearchReport) Table(width int) string {
 		addTimes(s.name)
 	}
 	addTimes(reportRow)
+	addTimes(overviewRow)
 	addTimes(addressRow)
 	add("peak memory", func(run *SearchRun) string { return terminal.Size(run.PeakRSS) })
 	add("indexing, CPU an alert", func(run *SearchRun) string { return fmt.Sprintf("%.1fus", run.IndexCPU) })

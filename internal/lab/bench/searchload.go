@@ -84,7 +84,7 @@ func (l loadedSearch) besideSteadyLoad(ctx context.Context, s timedSearch, rate 
 		return r, err
 	}
 	search := func() error { return l.check(ctx, s) }
-	idle, err := repeatSearch(search)
+	idle, err := repeatSearch(maxRepeats, search)
 	if err != nil {
 		return r, err
 	}

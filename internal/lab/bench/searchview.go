@@ -16,8 +16,11 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// addressRow names the measurement of the web UI's view of an address.
-const addressRow = "an address's view"
+// The names of the measurements of the web UI.
+const (
+	overviewRow = "the overview"
+	addressRow  = "an address's view"
+)
 
 var (
 	csrfField    = lazyregexp.New(`name="csrf" value="([^"]*)"`)
@@ -31,13 +34,17 @@ type browser struct {
 	client *http.Client
 }
 
-// measureAddressView adds the times of the view of an address that is in every block of alerts.
-func (b *searchBench) measureAddressView(ctx context.Context, run *SearchRun) error {
+// measureViews adds the times of the overview, and of the view of an address that is in every block of
+// alerts. It loads the overview only once, because a node shares parts of it with later requests.
+func (b *searchBench) measureViews(ctx context.Context, run *SearchRun) error {
 	web, err := logInToWebUI(ctx, b.node, b.password)
 	if err != nil {
 		return fmt.Errorf("log in to the web UI: %w", err)
 	}
 	defer web.client.CloseIdleConnections()
+	if err := b.measureUpTo(1, run, overviewRow, func() error { return web.awaitOverview(ctx) }); err != nil {
+		return err
+	}
 	return b.measure(run, addressRow, func() error {
 		html, err := web.finish(ctx, "/page/address?ip="+string(appendAddress(nil, countedAddress)))
 		if err != nil {
@@ -48,6 +55,17 @@ func (b *searchBench) measureAddressView(ctx context.Context, run *SearchRun) er
 		}
 		return nil
 	})
+}
+
+// awaitOverview loads the overview until it has the open alerts and their trend.
+func (w *browser) awaitOverview(ctx context.Context) error {
+	for {
+		html, err := w.load(ctx, http.MethodGet, "/", nil)
+		isWhole := strings.Contains(html, "Alerts on each of the last 30 days") && !strings.Contains(html, "The search goes on")
+		if err != nil || isWhole {
+			return err
+		}
+	}
 }
 
 // finish loads a view, and continues its search until that is done.
@@ -91,6 +109,7 @@ func (w *browser) load(ctx context.Context, method, path string, form url.Values
 	if err != nil {
 		return "", err
 	}
+	r.Header.Set("Accept", "text/html")
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	response, err := w.client.Do(r)
 	if err != nil {

@@ -110,7 +110,7 @@ func breakIn(w *world) {
 		happening{minute: 300, rule: 10, level: 10, host: 1, address: "198.51.100.2"})
 	w.nodes[1].happen(2,
 		happening{minute: 20, rule: 30, level: 8, host: 2, account: "deploy"},
-		happening{minute: 21, rule: 40, level: 8, host: 2},
+		happening{minute: 26, rule: 40, level: 8, host: 2},
 		happening{minute: 61, rule: 30, level: 8, host: 2, account: "deploy"})
 }
 

@@ -15,6 +15,9 @@ import (
 const (
 	// linkTime is how far an alert may be from the high alert with which it shares something.
 	linkTime = int64(time.Hour / time.Millisecond)
+	// stepTime is how far an alert may be from a linked one on a further host. An intruder's changes
+	// to files name neither an address nor an account.
+	stepTime = int64(5 * time.Minute / time.Millisecond)
 	// rarityTime is how far before and after a high alert its rule and its parties are judged.
 	rarityTime = 12 * linkTime
 
@@ -240,7 +243,7 @@ func (b *burst) addLinks(sorted []trace, named period) {
 	}
 }
 
-// cutsOf returns the cuts of linked bursts. Those of whole hosts come first, so that a link can't take
+// cutsOf returns the cuts of linked bursts. Those around the high alerts come first, so that a link can't take
 // an alert from the incident on its own host.
 func cutsOf(bursts []*burst) (cuts []cut) {
 	incidents := map[*burst]int{}
@@ -254,7 +257,8 @@ func cutsOf(bursts []*burst) (cuts []cut) {
 	for _, b := range bursts {
 		for _, t := range b.links {
 			if t.Group.host() != b.host && !t.IsLow && len(cuts) < maxCuts {
-				cuts = append(cuts, cut{t.Group, t.When, incidents[b.root()]})
+				whole := groupKey{Agent: t.Group.Agent, Host: t.Group.Host}
+				cuts = append(cuts, cut{whole, t.When.widened(stepTime), incidents[b.root()]})
 			}
 		}
 	}

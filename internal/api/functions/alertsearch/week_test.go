@@ -39,6 +39,11 @@ func TestFold_MadeUpWeek(t *testing.T) {
 		if len(rows) > 20 || !isBreakIn || rows[1].IsHigh() || strings.Contains(list.String(), omission) {
 			t.Errorf("seed %d has %d rows", seed+1, len(rows))
 		}
+		for _, r := range rows[1:] {
+			if strings.Contains(r.Title, "authorized_keys") {
+				t.Errorf("seed %d: the incident lacks %q", seed+1, r.Title)
+			}
+		}
 		w.actOnRow(inbox.Close, first)
 		if left := w.ask(admin, Query{State: inbox.Open, Count: true}); left.Counts.High != 0 {
 			t.Errorf("seed %d: %d high alerts stay open", seed+1, left.Counts.High)
