@@ -69,7 +69,7 @@ func rowRemarks(a *searchapi.Answer) string {
 }
 
 func (c *alertsInboxCmd) rowTable(a *searchapi.Answer) string {
-	var lines [][]string
+	lines := make([][]string, 0, len(a.Rows))
 	for i := range a.Rows {
 		r := &a.Rows[i]
 		lines = append(lines, []string{

@@ -302,7 +302,7 @@ func (v *viewer) named(words []string) (map[agent.ID]string, error) {
 // checkRoom returns an error unless the agents can take a further block.
 func (m *Master) checkRoom(v *viewer, ip netip.Addr, hosts []*agentapi.Host) error {
 	hasCommands, err := m.HasCommands()
-	why := ""
+	var why string
 	switch {
 	case err != nil:
 		return err

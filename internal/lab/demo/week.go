@@ -60,7 +60,7 @@ func (s *show) saveWeek(n *localcluster.Node) error {
 // patch day, and only the half-blind host lacked sight.
 func (s *show) saveTrends(master *localcluster.Node) error {
 	days := s.week.Days()
-	var past []posture.Totals
+	past := make([]posture.Totals, 0, len(days))
 	for _, day := range days[:len(days)-1] {
 		exploited := 1
 		if day.Before(s.week.PatchDay) {

@@ -114,7 +114,7 @@ func (p *parser) hostCondition(e Expr, v value) *Expr {
 	if e.Op == Pattern && len(e.Parts) == 1 && !strings.Contains(e.Parts[0], ".") {
 		forms = append(forms, Expr{Op: Pattern, Parts: []string{e.Parts[0] + ".", ""}})
 	}
-	var alternatives []*Expr
+	alternatives := make([]*Expr, 0, (1+len(hostFields))*len(forms))
 	for _, form := range forms {
 		alternatives = append(alternatives, p.forField(form, AgentName, v))
 		for _, path := range hostFields {

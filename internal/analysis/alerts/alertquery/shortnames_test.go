@@ -45,7 +45,7 @@ func TestSuggest_LeadsToAFieldThatFindsTheValue(t *testing.T) {
 	for name, want := range map[string]string{
 		"address": "ip", "IP": "ip", "src_ip": "srcip", "source.ip": "srcip", "clientIp": "srcip", "dest_ip": "dstip",
 		"account": "user", "username": "user", "user.name": "user", "dstuser": "user", "hostname": "host", "host.name": "host",
-		"levle": "level", "agnet.name": "agent.name", "url": "data.url", "port": "", "uid": "", "user.id": "", "colour": "",
+		"leevl": "level", "agnet.name": "agent.name", "url": "data.url", "port": "", "uid": "", "user.id": "", "colour": "",
 	} {
 		if got := suggest(name); got != want {
 			t.Errorf("%s gives %q, want %q", name, got, want)

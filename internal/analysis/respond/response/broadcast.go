@@ -56,7 +56,7 @@ func (r *Responder) broadcast(ctx context.Context, m *message) error {
 func agentsOf(ctx context.Context, db agentlabels.Database, d *definition) iter.Seq2[agentRow, error] {
 	condition := ""
 	if d.at(definedGroup) {
-		var tests []string
+		tests := make([]string, 0, len(d.AgentGroups()))
 		for _, name := range d.AgentGroups() { // a group's name has no quote
 			tests = append(tests, fmt.Sprintf("instr(',' || `group` || ',', ',%s,') > 0", name))
 		}

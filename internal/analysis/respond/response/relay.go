@@ -159,7 +159,7 @@ func (r *Responder) relay(ctx context.Context, c Command) {
 		r.failIf(c.Name, fmt.Errorf("no other node took the command for agent %s: %w", nameSome(ids), err))
 		return
 	}
-	r.sent.Add(uint64(relayed.Sent)) //nolint:gosec // a count
+	r.sent.Add(uint64(relayed.Sent))
 	for _, missed := range relayed.Missed {
 		switch code := missed.Err.Code; {
 		case code == errcode.BlockRefused:

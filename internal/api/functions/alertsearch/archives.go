@@ -71,7 +71,7 @@ func (s *Store) inferArchiveGaps(recorded []archivegaps.Gap) (gaps []archivegaps
 // daysWithoutArchives returns the runs of days that have only alerts. It skips deleted days, which
 // checkDays reports.
 func daysWithoutArchives(alerts, archives *alertindex.Listing, deletedUntil time.Time) (gaps []archivegaps.Gap) {
-	var archived []int
+	archived := make([]int, 0, len(archives.Files))
 	for _, f := range archives.Files {
 		archived = append(archived, f.Day)
 	}

@@ -179,7 +179,7 @@ func foldRows(groups []Group, cuts []cut, fold Fold, omitsSettled bool) *Folded 
 	}
 	f := newFolder(pieces)
 	incidents, rest := f.incidentsIn(pieces, cuts)
-	var rows []InboxRow
+	rows := make([]InboxRow, 0, len(incidents))
 	for _, steps := range incidents {
 		rows = append(rows, f.incidentRow(steps))
 	}

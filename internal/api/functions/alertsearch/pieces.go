@@ -176,7 +176,7 @@ func (j *job) foldGroups(ctx context.Context) nodeGroups {
 	r.readGroups(ctx, out.List)
 	// A wider span would also cover a lost file that returns.
 	mayWiden := len(t.Lost) == 0 && len(j.misdated) == 0 && len(j.scan.all())+len(j.deleted.all()) == 0 && j.bucket == nil
-	var latest []*Row
+	latest := make([]*Row, 0, len(out.List))
 	for i := range out.List {
 		g := &out.List[i].Group
 		g.Bars = [GroupBars]int{}

@@ -198,7 +198,7 @@ func (v *survey) worst(measure func(*host) int) (hosts []*host) {
 
 // withMost is like worst, and names the hosts with their counts.
 func (v *survey) withMost(count func(*host) int) []Host {
-	named := []Host{}
+	named := make([]Host, 0, maxNamed)
 	for _, h := range v.worst(count) {
 		named = append(named, Host{ID: h.id.String(), Name: h.name, Count: count(h)})
 	}
@@ -256,7 +256,7 @@ func (v *survey) countUnaccepted() (n int) {
 
 func mostNeeded(hosts map[string]int) []Update {
 	names := slices.SortedFunc(maps.Keys(hosts), func(a, b string) int { return cmp.Or(hosts[b]-hosts[a], cmp.Compare(a, b)) })
-	updates := []Update{}
+	updates := make([]Update, 0, maxNamed)
 	for _, name := range names[:min(len(names), maxNamed)] {
 		updates = append(updates, Update{name, hosts[name]})
 	}
