@@ -100,6 +100,14 @@ func (m *Matcher) Rows(count int, fill func(test int, rows []Truth)) []Truth {
 	return m.root.fill(count, fill)
 }
 
+// Needs reports whether the query is false for every row that fails a test.
+func (m *Matcher) Needs(test int) bool {
+	truths := make([]Truth, len(m.Tests))
+	Fill(truths, Maybe)
+	truths[test] = No
+	return m.root.truth(truths) == No
+}
+
 func (n *node) fill(count int, fill func(test int, rows []Truth)) []Truth {
 	n.rows = slices.Grow(n.rows[:0], count)[:count]
 	if n.op > Not {

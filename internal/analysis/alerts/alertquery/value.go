@@ -1,6 +1,7 @@
 package alertquery
 
 import (
+	"fmt"
 	"net/netip"
 	"strconv"
 	"strings"
@@ -25,6 +26,9 @@ type Test struct {
 	isAnyValue bool
 	normalised []byte
 }
+
+// Key returns a text that only equal tests share.
+func (t *Test) Key() string { return fmt.Sprintf("%q %#v", t.fields, *t.Expr) }
 
 func newTest(e *Expr) Test {
 	t := Test{Expr: e, fields: []string{e.Field}, Required: e.RequiredWords(), isAnyValue: e.IsAnyValue()}

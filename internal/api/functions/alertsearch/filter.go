@@ -78,6 +78,8 @@ type scanner struct {
 	reader  *alertindex.Reader
 	matcher *alertquery.Matcher
 
+	sightings *sightings // may be nil
+
 	// The current block.
 	node      string
 	file      *alertindex.File
@@ -201,8 +203,17 @@ func (s *scanner) storedLine(row int) []byte {
 	return s.text[s.block.Offset(row):s.block.Offset(row+1)]
 }
 
-// fill sets what the index knows about a test.
+// fill sets what the index, or an earlier search, knows about a test.
 func (s *scanner) fill(test int, rows []alertquery.Truth) {
+	if s.sightings == nil || s.sightings.test != test || s.hasText {
+		s.fillFromIndex(test, rows)
+	} else if !s.sightings.recall(s, rows) {
+		s.fillFromIndex(test, rows)
+		s.sightings.note(s, rows)
+	}
+}
+
+func (s *scanner) fillFromIndex(test int, rows []alertquery.Truth) {
 	t := &s.matcher.Tests[test]
 	b := s.block
 	s.truths = s.truths[:0]

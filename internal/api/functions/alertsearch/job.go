@@ -110,6 +110,7 @@ func (j *job) run(ctx context.Context) {
 func (j *job) searchFiles(ctx context.Context) {
 	r := j.tally.request
 	j.checkFiles()
+	j.scan.sightings = j.store.sightings.of(j.scan.filter)
 	if r.Trace != nil {
 		if r.Level > 0 && !r.Archives {
 			j.scan.levels = &j.store.levels

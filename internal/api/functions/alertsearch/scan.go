@@ -34,7 +34,8 @@ type scan struct {
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
 	wait    func(context.Context) // may pause the scan between blocks; may be nil
 
-	levels *levelCache // skips the blocks below filter.level; may be nil
+	levels    *levelCache // skips the blocks below filter.level; may be nil
+	sightings *sightings  // of the address or account that the query needs; may be nil
 
 	stepDays []int // see addStepDays
 
@@ -106,6 +107,7 @@ func (s *scan) run(ctx context.Context) {
 	scanners := make([]*scanner, min(runtime.GOMAXPROCS(0), maxScanners))
 	for i := range scanners {
 		scanners[i] = newScanner(s.filter, readers.Get().(*alertindex.Reader))
+		scanners[i].sightings = s.sightings
 		defer readers.Put(scanners[i].reader)
 	}
 	s.eachFile(ctx, func(f *alertindex.File, rest *alertindex.Stream) {
@@ -169,7 +171,7 @@ func (b *fileBlocks) next(r *alertindex.Reader) (e alertindex.Extent, hasText, o
 			continue
 		}
 		b.done.Add(int64(e.Size))
-		if b.levels.isBelow(b.filter.level, b.file, &e) {
+		if b.levels.isBelow(b.filter.level, b.file, &e) || b.sightings.rulesOut(b.filter, b.file, &e) {
 			continue
 		}
 		if e.Newest >= b.floor.Load() || e.Newest == math.MinInt64 {

@@ -62,6 +62,7 @@ type Store struct {
 	visible   cache[clearance]
 	histories cache[*history]
 	levels    levelCache
+	sightings sightingCache
 	briefs    briefCache
 	inbox     atomic.Pointer[inbox.Source]
 	onJob     func(*job) // lets tests slow a job down; may be nil

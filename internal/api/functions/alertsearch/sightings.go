@@ -1,0 +1,126 @@
+package alertsearch
+
+import (
+	"slices"
+	"sync"
+
+	"testudo/internal/analysis/alerts/alertindex"
+	"testudo/internal/analysis/alerts/alertquery"
+)
+
+// This file remembers which rows have an address or an account. The view of such a value searches for it
+// several times, and only the first search decodes the index's values ("testudo bench search").
+
+const (
+	maxSighted = 4 // addresses and accounts
+
+	// For each of them, a node remembers this many blocks and this many rows.
+	maxSightedBlocks = 50_000
+	maxSightedRows   = 500_000
+)
+
+// sightingCache holds the latest addresses and accounts. Its zero value is ready, and it is safe for concurrent use.
+type sightingCache struct {
+	mu     sync.Mutex
+	latest []*sighted // the most recently used is the last
+}
+
+// sighted holds the rows that pass one test, by indexed block. They don't depend on any user's permissions.
+type sighted struct {
+	key        string
+	isArchives bool
+
+	mu     sync.Mutex
+	blocks map[blockKey]sighting
+	rows   int
+}
+
+type sighting struct {
+	rows    []int32
+	highest int // level of the rows
+}
+
+// sightings connects a test of one query with what is known about it.
+type sightings struct {
+	*sighted
+	test int
+}
+
+// of returns the sightings of the first address or account that every match of f has, or nil.
+func (c *sightingCache) of(f *filter) *sightings {
+	m := alertquery.NewMatcher(f.query)
+	for i := range m.Tests {
+		t := &m.Tests[i]
+		isOfParty := t.IsIndexed && (t.Column == alertquery.Addresses || t.Column == alertquery.Accounts)
+		if isOfParty && m.Needs(i) {
+			return &sightings{c.find(t.Key(), f.dir.Archives), i}
+		}
+	}
+	return nil
+}
+
+func (c *sightingCache) find(key string, isArchives bool) *sighted {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	found := &sighted{key: key, isArchives: isArchives, blocks: map[blockKey]sighting{}}
+	if i := slices.IndexFunc(c.latest, func(s *sighted) bool { return s.key == key && s.isArchives == isArchives }); i >= 0 {
+		found = c.latest[i]
+		c.latest = slices.Delete(c.latest, i, i+1)
+	}
+	if len(c.latest) == maxSighted {
+		c.latest = slices.Delete(c.latest, 0, 1)
+	}
+	c.latest = append(c.latest, found)
+	return found
+}
+
+func (s *sighted) get(f *alertindex.File, e *alertindex.Extent) (sighting, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	found, isKnown := s.blocks[blockKeyOf(f, e)]
+	return found, isKnown
+}
+
+// rulesOut reports whether a search needn't load a block. s may be nil.
+func (s *sightings) rulesOut(f *filter, file *alertindex.File, e *alertindex.Extent) bool {
+	if s == nil || f.seeksDoubts() { // doubts are about all rows of a block
+		return false
+	}
+	found, isKnown := s.get(file, e)
+	return isKnown && (len(found.rows) == 0 || found.highest < f.level)
+}
+
+// recall sets the test's truths for the scanner's block, and reports whether it knows them.
+func (s *sighted) recall(sc *scanner, truths []alertquery.Truth) bool {
+	found, isKnown := s.get(sc.file, &sc.extent)
+	if !isKnown || len(found.rows) > 0 && int(found.rows[len(found.rows)-1]) >= len(truths) {
+		return false
+	}
+	alertquery.Fill(truths, alertquery.No)
+	for _, row := range found.rows {
+		truths[row] = alertquery.Yes
+	}
+	return true
+}
+
+// note remembers the test's truths for the scanner's block, unless a later search must read the block anyway.
+func (s *sighted) note(sc *scanner, truths []alertquery.Truth) {
+	var found sighting
+	for row, truth := range truths {
+		kind := sc.block.Kind(row)
+		if truth == alertquery.Maybe || kind == alertindex.Damaged {
+			return
+		}
+		if truth == alertquery.Yes {
+			_, level := sc.block.Rule(kind)
+			found.rows = append(found.rows, int32(row))
+			found.highest = max(found.highest, level)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.blocks) < maxSightedBlocks && s.rows+len(found.rows) <= maxSightedRows {
+		s.blocks[blockKeyOf(sc.file, &sc.extent)] = found
+		s.rows += len(found.rows)
+	}
+}
