@@ -66,7 +66,7 @@ func everyView(b *tab) {
 	b.searched("1 alert")
 	alert := b.evaluate("document.querySelector('.what a').pathname")
 	for _, v := range long.Sample([]struct{ name, path, text string }{
-		{"overview", "/", "needs you now"},
+		{"overview", "/", "need you now"},
 		{"alerts", "/page/alerts", "64 alerts"},
 		{"alerts-list", "/page/alerts?view=list", "64 alerts"},
 		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.2", "No alert matches"},

@@ -72,12 +72,17 @@ func TestSlowSearch_CancelAndContinue(t *testing.T) {
 	}
 }
 
-func TestSlowSearch_OverviewContinuesItAndKeepsTheResult(t *testing.T) {
+func TestSlowSearch_OverviewContinuesItAndThenWaits(t *testing.T) {
 	t.Parallel()
 	v := withSlowNode(t)
-	v.get("/").expect(200, "Searching for high alerts", "The search is at 25 %", "0+ medium")
-	v.get("/").expect(200, "The search is at 50 %")
-	for range 2 {
-		v.get("/").expect(200, "0 high alerts", "0 medium", "!The search is at")
+	page := v.get("/").expect(200, "The alerts are still being searched.", "Open alerts 0+", "The search goes on.", "!No high alert")
+	for range 5 {
+		if strings.Contains(page.html, "data-searching") {
+			page = v.get("/")
+		}
+	}
+	page.expect(200, "!The search goes on.")
+	if wait := page.find(`data-wait="(\d+)"`); wait != "60000" {
+		t.Errorf("after a search of a minute, the next one follows in %s ms", wait)
 	}
 }

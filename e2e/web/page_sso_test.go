@@ -71,7 +71,7 @@ func TestSignOn_JoinedWorkers(t *testing.T) {
 	grantRole(t, master.Home, "groups=soc", "readonly")
 
 	first, page := c.signOn(worker, "analyst-1", "soc")
-	wantIn(t, page.html, "Logged in as sso:analyst-1 on worker1", "<title>Groups")
+	wantIn(t, page.html, "Logged in as sso:analyst-1 on worker1", "<title>Agent groups")
 	second, _ := c.signOn(master, "analyst-2", "soc")
 	c.at(worker, first).post(page, "/page/signout/everywhere", url.Values{})
 	wantIn(t, c.at(worker, second).get("/page/groups").html, "Logged in as sso:analyst-2")

@@ -2,6 +2,8 @@ package web
 
 import (
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -24,7 +26,10 @@ func testTrusted(t *testing.T, admin *siteUser, nodes []*apitest.Node) {
 	list := admin.get("/page/trusted")
 	expectView(t, list, 200, "198.51.100.50", `<b>"Our" scanner: 100%`, "by "+apitest.Admin, "!::ffff", "!0.0.0.0/0")
 	for _, n := range nodes {
-		check.Eventually(t, n.Name+" has the list", func() bool { return strings.Contains(n.Read(layout.TrustedList), "198.51.100.50") })
+		check.Eventually(t, n.Name+" has the list", func() bool {
+			text, _ := os.ReadFile(filepath.Join(n.Home, layout.TrustedList)) // it may not have arrived yet
+			return strings.Contains(string(text), "198.51.100.50")
+		})
 	}
 	admin.post(list, "/page/trusted/remove", url.Values{"ip": {"198.51.100.50"}})
 	expectView(t, admin.get("/page/trusted"), 200, "No address is trusted")

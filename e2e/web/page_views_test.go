@@ -85,7 +85,7 @@ func testLists(t *testing.T, admin *siteUser) {
 		status int
 		texts  []string
 	}{
-		{"/", 200, []string{"needs you now.", "Successful sign-in", "Open alerts 64"}},
+		{"/", 200, []string{"web-01 and db-01 need you now.", "Successful sign-in", "Open alerts 64"}},
 		{"/page/alerts", 200, []string{"64 alerts of level 7 and up, of any age", "!missing", "!Customer"}},
 		{"/page/alerts?level=12&time=7d", 200, []string{"1 alert of level 12 and up in the last 7 days"}},
 		{"/page/alerts?group=database", 200, []string{"2 alerts", "!blocked"}},

@@ -65,7 +65,7 @@ func alertsCard(o *openAlerts, daily *trendChart) figureCard {
 	c := figureCard{link: link{"Open alerts", alertsPath}, Chart: daily, Items: o.others}
 	c.addLacks(o.lacks)
 	if o.isSearching {
-		c.addLack("The search goes on.", "")
+		c.addLack("The search goes on. It is at "+number(o.percent)+"\u00a0%.", "")
 	}
 	c.setValue(o.alerts, warn)
 	if o.highRows > 0 {
@@ -148,7 +148,8 @@ func (c *figureCard) showSight(s *posture.Sight, watched int) {
 	switch {
 	case watched == 0:
 		c.Tone = off
-		c.Items = []cardItem{{link: link{"Add an agent", agentsPath + "/add"}}}
+		c.Path = agentsPath
+		c.Items = []cardItem{{link: link{"Connect your first agent", helpPath("enrolment.md")}}}
 	case s.Disconnected > s.Silent+s.Blind+s.Unknown:
 		c.Path = agentsPath + "?state=disconnected"
 	}

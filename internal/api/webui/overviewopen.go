@@ -28,6 +28,8 @@ type openAlerts struct {
 
 	lacks       []string // why the answer may be wrong
 	isSearching bool
+	percent     int // of the search
+	took        time.Duration
 }
 
 func (h *Handler) openAlerts(r *request) *openAlerts {
@@ -35,7 +37,12 @@ func (h *Handler) openAlerts(r *request) *openAlerts {
 	if list == nil {
 		return &openAlerts{lacks: []string{"The alerts can’t be searched. The node’s log has the reason."}}
 	}
-	o := &openAlerts{lacks: slices.Concat(describeGaps(list.Gaps, "alert"), list.StateNotes()), isSearching: !list.Done}
+	o := &openAlerts{
+		lacks:       slices.Concat(describeGaps(list.Gaps, "alert"), list.StateNotes()),
+		isSearching: !list.Done,
+		percent:     percent(list.Progress),
+		took:        list.Took,
+	}
 	if list.Folded == nil {
 		return o
 	}
@@ -90,6 +97,20 @@ func (o *openAlerts) setHigh(list *alertList, rows []alertsearch.InboxRow) {
 	o.MoreHigh = len(rows) - len(shown)
 
 	o.High = list.withRows(shown) // the card has the gaps
+}
+
+// IsSearching reports whether the answer is only a part. o may be nil.
+func (o *openAlerts) IsSearching() bool { return o != nil && o.isSearching }
+
+// Wait returns the pause before the overview's next update. o may be nil.
+func (o *openAlerts) Wait() time.Duration {
+	switch {
+	case o.IsSearching():
+		return pollInterval
+	case o != nil && o.took >= quickSearch:
+		return slowInterval
+	}
+	return updateInterval
 }
 
 func (o *openAlerts) isComplete() bool { return len(o.lacks) == 0 && !o.isSearching }

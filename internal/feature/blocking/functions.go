@@ -73,11 +73,11 @@ func (m *Master) getBlocks(ctx context.Context, c *dapi.Call, a listArgs) (resul
 	if err != nil {
 		return nil, err
 	}
-	ip, err := block.ParseAddress(a.IP)
-	if err != nil && a.IP != "" {
-		return nil, invalid("ip", err)
-	}
 	return m.serve(ctx, c, func(v *viewer) (any, error) {
+		ip, err := block.ParseAddress(a.IP)
+		if err != nil && a.IP != "" {
+			return nil, invalid("ip", err)
+		}
 		all, ended := m.state.sortedBlocks()
 		if !a.Active {
 			all = append(all, ended...)
