@@ -107,6 +107,7 @@ func (a *activity) newStream(selection url.Values) (*stream, error) {
 	s.fields = []string{alertquery.RuleID, alertquery.RuleLevel, alertquery.AgentName, alertquery.User, "srcip"}
 	if a.Kind == addressKind {
 		s.fields = s.fields[:len(s.fields)-1]
+		s.address = a.Name
 	}
 	return s, nil
 }

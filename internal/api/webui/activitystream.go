@@ -23,8 +23,9 @@ const (
 // stream is an entity's alerts, or its other events. Its Result sums up the whole period.
 type stream struct {
 	*alertList
-	fields []string  // whose values the summary counts
-	before time.Time // see activity.before
+	fields  []string  // whose values the summary counts
+	address string    // of an address's view; otherwise empty
+	before  time.Time // see activity.before
 
 	rows    []eventRow // of the page, without the floods; the newest first
 	floods  []flood
@@ -43,12 +44,12 @@ func (e *eventRow) isLogin() bool {
 
 // floodCondition selects the events that are folded with e. Logins are folded only with those from the
 // same address, so that routine can't hide an intruder's.
-func (e *eventRow) floodCondition() string {
+func (s *stream) floodCondition(e *eventRow) string {
 	rule := ruleCondition(e.Rule)
-	if !e.isLogin() {
+	switch ip := sourceOfAlert(e.values); {
+	case !e.isLogin() || ip != "" && ip == s.address:
 		return rule
-	}
-	if ip := sourceOfAlert(e.values); ip != "" {
+	case ip != "":
 		return "(" + rule + " " + sourceCondition(ip) + ")"
 	}
 	return "(" + rule + " not srcip:(0.0.0.0/0 or *:*:*))"
@@ -171,11 +172,11 @@ func (s *stream) take(batch *alertsearch.Result) {
 func (s *stream) removeFloods() bool {
 	sizes := map[string]int{}
 	for i := range s.rows {
-		sizes[s.rows[i].floodCondition()]++
+		sizes[s.floodCondition(&s.rows[i])]++
 	}
 	known := len(s.floods)
 	s.rows = slices.DeleteFunc(s.rows, func(e eventRow) bool {
-		condition := e.floodCondition()
+		condition := s.floodCondition(&e)
 		if slices.ContainsFunc(s.floods, func(f flood) bool { return f.condition == condition }) {
 			return true
 		}
@@ -190,7 +191,7 @@ func (s *stream) removeFloods() bool {
 
 // foldsWholeRules reports whether the summary has the counts of all floods.
 func (s *stream) foldsWholeRules() bool {
-	return !slices.ContainsFunc(s.floods, func(f flood) bool { return f.newest.isLogin() })
+	return !slices.ContainsFunc(s.floods, func(f flood) bool { return f.condition != ruleCondition(f.newest.Rule) })
 }
 
 // hasAllOtherRows reports whether the floods and the rows add up to all events.

@@ -103,7 +103,7 @@ func (h *Handler) alertTrend(r *request) *trendChart {
 	chart, _ := h.trends.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*trendChart, error) {
 		today := time.Now().UTC().Truncate(oneDay)
 		q := alertsearch.Query{
-			Text:  "not " + alertsearch.FirstScanQuery + " not " + alertsearch.HealthQuery, // these stay open without needing anybody
+			Text:  alertsearch.NewsQuery,
 			Level: alertsearch.Medium,
 			Since: today.Add(-(posture.Days - 1) * oneDay).Format(time.RFC3339),
 			Bars:  posture.Days,

@@ -88,7 +88,8 @@ type scanner struct {
 	extent    alertindex.Extent
 	block     *alertindex.Block
 	hasText   bool
-	rows      []int // the matching rows, in descending order
+	tested    []int32 // the only rows that can match, if an earlier search has found them; otherwise nil
+	rows      []int   // the matching rows, in descending order
 	isDamaged bool
 
 	isVisible agentSet
@@ -151,7 +152,13 @@ func (s *scanner) matchRows() error {
 		_, level := b.Rule(kind)
 		s.isTooLow = append(s.isTooLow, level < s.level)
 	}
-	for row, truth := range slices.Backward(s.matcher.Rows(b.Rows(), s.fill)) {
+	count := b.Rows()
+	s.tested = s.sightings.recall(s)
+	if s.tested != nil {
+		count = len(s.tested)
+	}
+	for i, truth := range slices.Backward(s.matcher.Rows(count, s.fill)) {
+		row := s.rowOf(i)
 		kind := b.Kind(row)
 		if kind == alertindex.Damaged {
 			s.isDamaged = s.isDamaged || s.overlaps(&s.extent)
@@ -170,7 +177,7 @@ func (s *scanner) matchRows() error {
 			if err := s.readText(); err != nil {
 				return err
 			}
-			if !s.matcher.Line(row, s.line(row)) {
+			if !s.matcher.Line(i, s.line(row)) {
 				continue
 			}
 		}
@@ -203,12 +210,23 @@ func (s *scanner) storedLine(row int) []byte {
 	return s.text[s.block.Offset(row):s.block.Offset(row+1)]
 }
 
+// rowOf returns the row for an index of the matcher's truths.
+func (s *scanner) rowOf(i int) int {
+	if s.tested == nil {
+		return i
+	}
+	return int(s.tested[i])
+}
+
 // fill sets what the index, or an earlier search, knows about a test.
 func (s *scanner) fill(test int, rows []alertquery.Truth) {
-	if s.sightings == nil || s.sightings.test != test || s.hasText {
-		s.fillFromIndex(test, rows)
-	} else if !s.sightings.recall(s, rows) {
-		s.fillFromIndex(test, rows)
+	isSighted := s.sightings != nil && s.sightings.isTest[test]
+	if isSighted && s.tested != nil {
+		alertquery.Fill(rows, alertquery.Yes)
+		return
+	}
+	s.fillFromIndex(test, rows)
+	if isSighted && !s.hasText {
 		s.sightings.note(s, rows)
 	}
 }
@@ -225,19 +243,19 @@ func (s *scanner) fillFromIndex(test int, rows []alertquery.Truth) {
 			text := s.kindText(t.Field, kind)
 			s.truths = append(s.truths, alertquery.Known(text != nil && t.Passes(text)))
 		}
-		for row := range rows {
-			rows[row] = s.truths[b.Kind(row)]
+		for i := range rows {
+			rows[i] = s.truths[b.Kind(s.rowOf(i))]
 		}
 	case t.Field == alertquery.AgentName:
 		for source := range b.Sources() {
 			s.truths = append(s.truths, alertquery.Known(len(b.Name(source)) > 0 && t.Passes(b.Name(source))))
 		}
-		for row := range rows {
-			rows[row] = s.truths[b.Source(row)]
+		for i := range rows {
+			rows[i] = s.truths[b.Source(s.rowOf(i))]
 		}
 	case t.Field == alertquery.AgentID || t.Op == alertquery.InGroup:
-		for row := range rows {
-			rows[row] = alertquery.Known(s.passes[test].has(b, b.Source(row)))
+		for i := range rows {
+			rows[i] = alertquery.Known(s.passes[test].has(b, b.Source(s.rowOf(i))))
 		}
 	case !s.mayPass(test):
 		alertquery.Fill(rows, alertquery.No)
@@ -261,8 +279,8 @@ func (s *scanner) fillFromValues(t *alertquery.Test, values *alertindex.Values, 
 		s.truths = append(s.truths, alertquery.Known(t.Holds(values.List(list))))
 	}
 	s.truths[alertindex.Unknown] = alertquery.Maybe
-	for row := range rows {
-		rows[row] = s.truths[values.ListOf(row)]
+	for i := range rows {
+		rows[i] = s.truths[values.ListOf(s.rowOf(i))]
 	}
 }
 

@@ -21,6 +21,9 @@ const (
 	HealthQuery    = "rule.groups:cluster_health"
 )
 
+// NewsQuery leaves out both kinds, whether or not a problem has ended. It tests only the rules' ids, which is quick.
+const NewsQuery = "not rule:(19004..19005 or 19007 or 181..186)"
+
 // isFirstScanRule reports whether a rule gives a policy's score, or a check that fails without having
 // passed before. The shipped rules and Wazuh's have the same ids.
 func isFirstScanRule(rule int) bool { return rule == 19004 || rule == 19005 || rule == 19007 }

@@ -40,10 +40,10 @@ type sighting struct {
 	highest int // level of the rows
 }
 
-// sightings connects a test of one query with what is known about it.
+// sightings connects one query with what is known about its address or account.
 type sightings struct {
 	*sighted
-	test int
+	isTest []bool // by the query's tests, which may repeat it
 }
 
 // of returns the sightings of the first address or account that every match of f has, or nil.
@@ -52,9 +52,14 @@ func (c *sightingCache) of(f *filter) *sightings {
 	for i := range m.Tests {
 		t := &m.Tests[i]
 		isOfParty := t.IsIndexed && (t.Column == alertquery.Addresses || t.Column == alertquery.Accounts)
-		if isOfParty && m.Needs(i) {
-			return &sightings{c.find(t.Key(), f.dir.Archives), i}
+		if !isOfParty || !m.Needs(i) {
+			continue
 		}
+		s := &sightings{sighted: c.find(t.Key(), f.dir.Archives)}
+		for other := range m.Tests {
+			s.isTest = append(s.isTest, m.Tests[other].Key() == s.key)
+		}
+		return s
 	}
 	return nil
 }
@@ -90,22 +95,21 @@ func (s *sightings) rulesOut(f *filter, file *alertindex.File, e *alertindex.Ext
 	return isKnown && (len(found.rows) == 0 || found.highest < f.level)
 }
 
-// recall sets the test's truths for the scanner's block, and reports whether it knows them.
-func (s *sighted) recall(sc *scanner, truths []alertquery.Truth) bool {
-	found, isKnown := s.get(sc.file, &sc.extent)
-	if !isKnown || len(found.rows) > 0 && int(found.rows[len(found.rows)-1]) >= len(truths) {
-		return false
+// recall returns the rows of the scanner's block that pass the test, or nil if they aren't known. s may be nil.
+func (s *sightings) recall(sc *scanner) []int32 {
+	if s == nil || sc.hasText {
+		return nil
 	}
-	alertquery.Fill(truths, alertquery.No)
-	for _, row := range found.rows {
-		truths[row] = alertquery.Yes
+	found, _ := s.get(sc.file, &sc.extent)
+	if n := len(found.rows); n > 0 && int(found.rows[n-1]) >= sc.block.Rows() { // its index was damaged since
+		return nil
 	}
-	return true
+	return found.rows
 }
 
 // note remembers the test's truths for the scanner's block, unless a later search must read the block anyway.
 func (s *sighted) note(sc *scanner, truths []alertquery.Truth) {
-	var found sighting
+	found := sighting{rows: []int32{}}
 	for row, truth := range truths {
 		kind := sc.block.Kind(row)
 		if truth == alertquery.Maybe || kind == alertindex.Damaged {
@@ -119,8 +123,10 @@ func (s *sighted) note(sc *scanner, truths []alertquery.Truth) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.blocks) < maxSightedBlocks && s.rows+len(found.rows) <= maxSightedRows {
-		s.blocks[blockKeyOf(sc.file, &sc.extent)] = found
+	key := blockKeyOf(sc.file, &sc.extent)
+	_, isKnown := s.blocks[key]
+	if !isKnown && len(s.blocks) < maxSightedBlocks && s.rows+len(found.rows) <= maxSightedRows {
+		s.blocks[key] = found
 		s.rows += len(found.rows)
 	}
 }
