@@ -24,6 +24,10 @@ func checkAccessibility(b *tab, name string) {
 	if err != nil {
 		return // TestReport in package need lists it
 	}
+	if b.lacksScripts { // axe-core needs timers; the page's own script stays unloaded
+		b.allowScripts(true)
+		defer b.allowScripts(false)
+	}
 	if b.evaluate("'axe' in window") == "false" {
 		library, err := os.ReadFile(filepath.Join(dir, "node_modules/axe-core/axe.min.js"))
 		check.Must(b.t, err)

@@ -12,7 +12,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -246,8 +245,8 @@ func slowSearch(b *tab) {
 	b.evaluate("document.querySelector('#cancel a')?.click()") // "Continue the search"
 	b.searched("1 alert in")
 
-	sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
-	defer sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
+	b.allowScripts(false)
+	defer b.allowScripts(true)
 	b.open(slow("*03.0.113.7"))
 	b.searched("3 alerts in")
 }

@@ -5,7 +5,6 @@ package web
 import (
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/testkit/apitest"
@@ -26,7 +25,7 @@ func TestBrowser_Edit(t *testing.T) {
 	b.step("edit by keyboard", func() { editByKeyboard(b, o.Master()) })
 	b.step("groups by keyboard", func() { assignByKeyboard(b) })
 	b.step("undo a silence, without the script", func() {
-		sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+		b.allowScripts(false)
 		o.Master().Write(earlierSilence(900001, "web-01"))
 		o.Master().Write(earlierSilence(900002, "db-01"))
 		b.open(silencesView)

@@ -5,7 +5,6 @@ package web
 import (
 	"strconv"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/testkit/long"
@@ -47,8 +46,8 @@ func listsStartWithRows(b *tab) {
 }
 
 func acceptByKeyboard(b *tab) {
-	sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
-	defer sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
+	b.allowScripts(false)
+	defer b.allowScripts(true)
 	b.open(updatesView + "?update=curl")
 	enterOn(b, `a[href*="accept?"]`)
 	b.sees("h1", "Accept findings")

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp/kb"
 
 	"testudo/internal/testkit/apitest"
@@ -65,7 +64,7 @@ func TestBrowser_Office(t *testing.T) {
 	b.step("printable report", func() { printReport(b) })
 	b.step("accept by keyboard, without the script", func() { acceptByKeyboard(b) })
 	b.step("silence by keyboard, without the script", func() {
-		sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+		b.allowScripts(false)
 		b.open(silence)
 		tabTo(b, "[value=agent]")
 		b.press(" ")

@@ -35,6 +35,8 @@ type tab struct {
 	ctx context.Context
 	url string // the node's URL; set it before opening a page
 
+	lacksScripts bool
+
 	provider string // the URL of the provider of single sign-on, or ""
 
 	mu         sync.Mutex
@@ -154,6 +156,11 @@ func (b *tab) isLoggedInAt(n *apitest.Node) bool {
 }
 
 func (b *tab) resize(width int64) { runAction(b, chromedp.EmulateViewport(width, 800)) }
+
+func (b *tab) allowScripts(isAllowed bool) {
+	b.lacksScripts = !isAllowed
+	sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: !isAllowed})
+}
 
 func (b *tab) setScheme(scheme string) {
 	sendCommand(b, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}})

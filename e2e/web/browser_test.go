@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/chromedp/cdproto/cdp"
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/fetch"
 	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
@@ -220,8 +219,8 @@ func tryKeyboard(b *tab) {
 }
 
 func withoutScript(b *tab) {
-	sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
-	defer sendCommand(b, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{})
+	b.allowScripts(false)
+	defer b.allowScripts(true)
 	b.resize(360)
 	b.open("/page/alerts?view=list")
 	b.sees(".pace", "Reload the page")

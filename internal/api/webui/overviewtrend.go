@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"time"
 
 	"testudo/internal/api/functions/alertsearch"
@@ -103,8 +104,7 @@ func (h *Handler) alertTrend(r *request) *trendChart {
 	chart, _ := h.trends.get(r.Context(), r.permissionsKey(), func(ctx context.Context) (*trendChart, error) {
 		today := time.Now().UTC().Truncate(oneDay)
 		q := alertsearch.Query{
-			Text:  alertsearch.NewsQuery,
-			Level: alertsearch.Medium,
+			Text:  "level:>=" + strconv.Itoa(alertsearch.Medium) + " " + alertsearch.NewsQuery, // Query.Level would count the lower ones too
 			Since: today.Add(-(posture.Days - 1) * oneDay).Format(time.RFC3339),
 			Bars:  posture.Days,
 		}
