@@ -22,6 +22,8 @@ type alertList struct {
 	Brief  bool             // a short list embedded in another view, without hints
 	Opened *alertsearch.Row // the alert that is shown beside the list; may be nil
 	Form   *inboxForm       // changes the list's groups; may be nil
+
+	mayBlock bool
 }
 
 // findAlerts searches the alerts of the agents that the user may read. It returns after about
@@ -31,7 +33,7 @@ func (h *Handler) findAlerts(r *request, f *alertFilter, q alertsearch.Query) (*
 	if err != nil {
 		return nil, err
 	}
-	return &alertList{Result: found, Filter: f}, nil
+	return &alertList{Result: found, Filter: f, mayBlock: r.mayBlock()}, nil
 }
 
 func (r *request) searcher() alertsearch.User {

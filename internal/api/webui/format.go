@@ -33,7 +33,6 @@ var templateFunctions = template.FuncMap{
 	"addressPath": addressPath,
 	"accountPath": accountPath,
 	"hostPath":    hostPath,
-	"blockPath":   blockPath,
 	"helpPath":    helpPath,
 
 	"valuePath":  valuePath,

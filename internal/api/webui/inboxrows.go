@@ -148,9 +148,13 @@ func (r inboxRow) FirstHosts() []string {
 // OtherHosts returns the number of hosts that FirstHosts leaves out.
 func (r inboxRow) OtherHosts() int { return len(r.Hosts) - len(r.FirstHosts()) }
 
-// IsOutside reports whether one of an incident's addresses is public, and so can be blocked.
-func (r inboxRow) IsOutside(address string) bool {
-	return r.IsIncident() && slices.Contains(r.OutsideAddresses(), address)
+// BlockPath returns the URL of the form that blocks an incident's public address. It is empty for
+// other addresses, and if the user may not block.
+func (r inboxRow) BlockPath(address string) string {
+	if !r.List.mayBlock || !r.IsIncident() || !slices.Contains(r.OutsideAddresses(), address) {
+		return ""
+	}
+	return blockFormPath(address, r.Title, r.List.Filter.Here())
 }
 
 // FirstOutliers returns the outliers that show while the row is folded.

@@ -75,7 +75,7 @@ func readUntilClosed(t testing.TB, nc net.Conn) string {
 }
 
 func TestServer_SilentPeersAreClosedWithoutAnAnswer(t *testing.T) {
-	p := open(t, func(c *Config) { c.HandshakeTime, c.ReadTime = 50*time.Millisecond, 50*time.Millisecond })
+	p := open(t, func(c *Config) { c.HandshakeTime, c.ReadTime = time.Second, 50*time.Millisecond }) // one handshake must succeed
 	if said := readUntilClosed(t, p.dial(t)); said != "" {
 		t.Errorf("before the handshake: %q", said)
 	}
