@@ -214,6 +214,9 @@ func markWholeGroups(rows []InboxRow) {
 	}
 }
 
+// suspiciousLevel is the level from which a login on a few hosts comes before high rules that fire everywhere.
+const suspiciousLevel = 10
+
 // minRepeats is the number of like incidents from which they become one row of their rule.
 const minRepeats = 3
 
@@ -373,7 +376,9 @@ func (f *folder) sort(rows []InboxRow) {
 		r := &rows[i]
 		isRoutine := !slices.ContainsFunc(r.pieces, func(p *piece) bool { return !f.isRoutine(p) })
 		isNoise := r.Kind != IncidentRow && topicIn(r.pieces).isNoise()
-		score := min(r.Level, 31) + when(!isNoise, 1<<5) + when(len(r.Outlier) > 0, 1<<6) + when(!isRoutine, 1<<7) + when(r.IsHigh(), 1<<8)
+		isOddLogin := !isRoutine && r.Level >= suspiciousLevel && r.pieces[0].Content.IsLogin
+		isUrgent := r.IsHigh() || isOddLogin
+		score := min(r.Level, 31) + when(!isNoise, 1<<5) + when(len(r.Outlier) > 0, 1<<6) + when(!isRoutine, 1<<7) + when(isUrgent, 1<<8)
 		if r.Kind == IncidentRow {
 			score += (1 + f.gravity(r)) << 9
 		}
