@@ -89,6 +89,9 @@ func (f Field) Path() string { return indexedFields[f].path }
 // Column returns the column that has the field's values.
 func (f Field) Column() Column { return indexedFields[f].column }
 
+// IsSource reports whether the field is one of SourceFields.
+func (f Field) IsSource() bool { return int(f) < len(SourceFields) }
+
 // Value is a value of an indexed field.
 type Value struct {
 	Field   Field

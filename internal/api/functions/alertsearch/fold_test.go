@@ -335,3 +335,11 @@ func BenchmarkFold(b *testing.B) {
 		})
 	}
 }
+
+func TestParties_AreSourcesAndAccounts(t *testing.T) {
+	const line = `{"rule":{"groups":["a"]},"predecoder":{"hostname":"web-01"},` +
+		`"data":{"srcip":"203.0.113.66","dstip":"198.51.100.1","dstuser":"deploy"}}`
+	if got := fmt.Sprint(appendParties(nil, valuesIn([]byte(line)))); got != "[{203.0.113.66 false} {deploy true}]" {
+		t.Errorf("got %s", got)
+	}
+}

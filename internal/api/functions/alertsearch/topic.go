@@ -107,11 +107,13 @@ func partyOf(v *alertquery.Value) (party, bool) {
 
 // appendPartyName appends the address or the account in v in its usual spelling, or nothing.
 func appendPartyName(dst []byte, v *alertquery.Value) []byte {
-	switch column := v.Field.Column(); {
-	case v.IsBelow || column == alertquery.Tags:
+	switch {
+	case v.IsBelow:
 		return dst
-	case column == alertquery.Accounts:
+	case v.Field.Column() == alertquery.Accounts:
 		return v.AppendAccount(dst)
+	case !v.Field.IsSource(): // a destination is often the victim, which nobody may block
+		return dst
 	case !slices.Contains(v.Text, ':'):
 		return append(dst, v.Text...)
 	}
