@@ -42,8 +42,8 @@ func TestSightings_ChangeNoAnswer(t *testing.T) {
 			}
 		}
 	}
-	if len(n.Store.sightings.latest) != 1 || n.Store.sightings.latest[0].rows != 100 {
-		t.Errorf("the node remembers %d values, and %d rows of the first", len(n.Store.sightings.latest), n.Store.sightings.latest[0].rows)
+	if len(n.sightings.latest) != 1 || n.sightings.latest[0].rows != 100 {
+		t.Errorf("the node remembers %d values, and %d rows of the first", len(n.sightings.latest), n.sightings.latest[0].rows)
 	}
 }
 
