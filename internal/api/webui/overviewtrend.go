@@ -34,7 +34,7 @@ type trendBar struct {
 // Y returns the top of the bar.
 func (b trendBar) Y() int { return trendHeight - b.Height }
 
-// add adds a bar for a value on a scale up to most. A value of 0 still has a stub.
+// add adds a bar for a value on a scale up to most. A value of 0 gets a flat bar.
 func (c *trendChart) add(daysAgo, value, most int, class, text string) {
 	height := 1
 	if value > 0 {
@@ -95,7 +95,7 @@ func describeChange(first, last posture.Point) string {
 	return "The same as " + period + " ago"
 }
 
-// alertTrend draws the alerts of level 7 and up by their day, and colours those that are still open. The
+// alertTrend draws the alerts of level 7 and up by their day, and colours the open alerts. The
 // nodes' indexes have these counts, so they need no record. It returns nil until the search is done.
 func (h *Handler) alertTrend(r *request) *trendChart {
 	if h.cfg.Alerts == nil {

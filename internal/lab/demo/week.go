@@ -113,7 +113,7 @@ func (a *liveAgent) offer(messages [][]byte) {
 	}
 }
 
-// showBreakIn finds the week's break-in with a search, and tells of it.
+// showBreakIn finds the week's break-in with a search, and prints its alert.
 func (s *show) showBreakIn(ctx context.Context, api *client.Client) error {
 	b := s.week.BreakIn
 	answer, err := api.ListAlerts(ctx, &client.ListAlertsParams{Query: "level:>=12 srcip:" + b.Address, Since: wholeWeek})

@@ -84,7 +84,7 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 
 // targetsOf returns the addresses that a response to an event would act against.
 // Agents' programs read srcip in any letter case, and the source of a Windows event.
-// Those that block take the destination of a Windows event without a source.
+// If a Windows event has no source, the blocking programs use its destination.
 func (d *definition) targetsOf(e *event.Event) (sources []string) {
 	source, hasSource := sourceOf(e)
 	if hasSource && (e.Windows == nil || !isConsole(source)) {

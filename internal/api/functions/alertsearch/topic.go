@@ -84,7 +84,7 @@ var builtInAccounts = []string{
 }
 
 // appendParties appends the addresses and accounts among some values, unless list has them. It omits
-// those that every host has.
+// loopback addresses and built-in accounts.
 func appendParties(list []party, values []alertquery.Value) []party {
 	for i := range values {
 		p, ok := partyOf(&values[i])
