@@ -128,7 +128,7 @@ func TestBlock_AnAbortIsNoConfirmation(t *testing.T) {
 func TestFailover_LosesNoAnswerAndOpensNoGap(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		m, id := w.machines[0], w.block("4h")
-		w.tick()
+		w.tick(shortRound)
 		_, err := w.node.answer(t.Context(), question{Agents: []agent.ID{1}}) // a master reads the report, and dies
 		check.Must(t, err)
 		w.failOver()
@@ -252,6 +252,7 @@ func TestAddBlock_Refuses(t *testing.T) {
 }
 
 func TestUserOfOneGroup(t *testing.T) {
+	const hidden = "hidden-group" // the hyphen keeps a block's random id from containing the name
 	permissions := func(more string) rbac.Permissions {
 		p, err := rbac.Parse(json.RawMessage(`{"rbac_mode":"white","agent:read":{"agent:group:web":"allow"}` + more + `}`))
 		check.Must(t, err)
@@ -260,7 +261,7 @@ func TestUserOfOneGroup(t *testing.T) {
 	reader, blocker := permissions(""), permissions(`,"agent:block":{"agent:group:web":"allow"}`)
 	inWorld(t, func(t *testing.T, w *world) {
 		all := w.block("4h")
-		other, err := w.tryBlock(rbac.All(), block.Request{IP: "192.0.2.77", Group: "lab", Reason: "a secret"})
+		other, err := w.tryBlock(rbac.All(), block.Request{IP: "192.0.2.77", Group: hidden, Reason: "a secret"})
 		check.Must(t, err)
 		own, err := w.tryBlock(blocker, block.Request{IP: "192.0.2.8", All: true, Reason: "mine"})
 		check.Must(t, err)
@@ -273,7 +274,7 @@ func TestUserOfOneGroup(t *testing.T) {
 		shown, err := decode[block.Block](w.master.getBlock(t.Context(), callOf(blocker), blockArgs{ID: all}))
 		check.Must(t, err)
 		text := fmt.Sprint(*list, *shown)
-		if list.Total != 2 || shown.Total != 1 || shown.MayLift || strings.Contains(text, "secret") || strings.Contains(text, "lab") {
+		if list.Total != 2 || shown.Total != 1 || shown.MayLift || strings.Contains(text, "a secret") || strings.Contains(text, hidden) {
 			t.Errorf("the user sees too much: %s", text)
 		}
 
@@ -294,7 +295,7 @@ func TestUserOfOneGroup(t *testing.T) {
 			{lift(blocker, other.ID), errcode.UnknownBlock},
 			{lift(reader, own.ID), errcode.PermissionDenied},
 			{add(reader, block.Request{Group: "web"}), errcode.PermissionDenied},
-			{add(blocker, block.Request{Group: "lab"}), errcode.PermissionDenied},
+			{add(blocker, block.Request{Group: hidden}), errcode.PermissionDenied},
 			{add(blocker, block.Request{Group: "absent"}), errcode.PermissionDenied},
 			{add(blocker, block.Request{Agents: []string{"002"}}), errcode.UnknownAgent},
 			{add(blocker, block.Request{Group: "web"}), 0},
@@ -304,7 +305,7 @@ func TestUserOfOneGroup(t *testing.T) {
 				t.Errorf("case %d: got %v, want %d", i, c.err, c.want)
 			}
 		}
-	}, "web", "lab")
+	}, "web", hidden)
 }
 
 func TestNode_SpeaksOnlyForItsAgents(t *testing.T) {
@@ -329,7 +330,7 @@ func TestBounds(t *testing.T) {
 		for range maxReportsPerAgent + 5 {
 			m.log("delete", "192.0.2.1", 0, "Ended")
 		}
-		w.tick()
+		w.tick(shortRound)
 		if len(w.node.reports) != maxReportsPerAgent {
 			t.Errorf("the node keeps %d reports", len(w.node.reports))
 		}

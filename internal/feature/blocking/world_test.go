@@ -192,9 +192,9 @@ func (w *world) Send(id string, message []byte) error {
 	return nil
 }
 
-// tick lets one round's time pass on the agents and the node.
-func (w *world) tick() {
-	time.Sleep(shortRound)
+// tick lets the time between two rounds pass on the agents and the node.
+func (w *world) tick(interval time.Duration) {
+	time.Sleep(interval)
 	for _, m := range w.machines {
 		for ip, e := range m.entries {
 			if time.Now().After(e.ends) {
@@ -212,10 +212,17 @@ func (w *world) tick() {
 	}
 }
 
-// pass lets time pass with rounds, and calls each function after each round.
+// pass lets time pass with rounds, and calls each function after each round. To keep long periods cheap, rounds are
+// further apart in their middle.
 func (w *world) pass(d time.Duration, each ...func()) {
-	for end := time.Now().Add(d); time.Now().Before(end); {
-		w.tick()
+	const edge, stride = 5 * time.Minute, time.Minute
+	start := time.Now()
+	for end := start.Add(d); time.Now().Before(end); {
+		if time.Since(start) > edge && time.Until(end) > edge {
+			w.tick(stride)
+		} else {
+			w.tick(shortRound)
+		}
 		check.Must(w.t, w.master.withState(w.t.Context(), func() error { return w.master.round(w.t.Context()) }))
 		for _, f := range each {
 			f()
