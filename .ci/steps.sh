@@ -69,6 +69,11 @@ run_step() {
 
 summary_line() { printf '%-12s %3d:%02d  %s\n' "$1" $(($2 / 60)) $(($2 % 60)) "$3"; }
 
+# show_failures repeats the names and reasons of the first failed tests.
+show_failures() {
+	find "$results" -name '*.failures' -exec cat {} + | awk 'NR == 1 { print "\n== failed tests" } NR <= 60'
+}
+
 # run_steps runs all selected steps, lists their results and times, and fails if one has failed.
 run_steps() {
 	local name began result verdict=passed
@@ -85,6 +90,7 @@ run_steps() {
 	printf '\n== summary\n'
 	cat "$scratch/summary"
 	summary_line 'in all' "$SECONDS" "$verdict"
+	show_failures
 	case $verdict in
 	FAILED) return 1 ;;
 	INCOMPLETE) [ -z "${TESTUDO_CI_STRICT:-}" ] ;;

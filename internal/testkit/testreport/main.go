@@ -4,8 +4,9 @@
 //	testreport long LIST
 //
 // "record" prints what go test prints without -json, and appends a line for each test to the file
-// LIST: its result, package and name, separated by tabs. The result is pass, fail, skip, or long for
-// a test that long.Only has skipped. Go repeats the JSON of cached tests, so the list has those too.
+// LIST: its result, package, name and seconds, separated by tabs. The result is pass, fail, skip, or
+// long for a test that long.Only has skipped. Go repeats the JSON of cached tests, so the list has
+// those too. It appends the name and the reason of each failed test to the file LIST.failures.
 //
 // "long" prints a pattern for -run that selects the long tests of LIST.
 package main
@@ -37,12 +38,20 @@ func run(args []string) error {
 }
 
 func appendTo(path string) error {
-	list, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) //nolint:gosec // the developer names the file
+	list, err := openToAppend(path)
 	if err != nil {
 		return err
 	}
-	err = record(os.Stdin, os.Stdout, list)
-	return errors.Join(err, list.Close())
+	failures, err := openToAppend(path + ".failures")
+	if err != nil {
+		return errors.Join(err, list.Close())
+	}
+	err = report{out: os.Stdout, list: list, failures: failures}.record(os.Stdin)
+	return errors.Join(err, list.Close(), failures.Close())
+}
+
+func openToAppend(path string) (*os.File, error) {
+	return os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600) //nolint:gosec // the developer names the file
 }
 
 func printLong(path string) error {
@@ -63,7 +72,7 @@ func printLong(path string) error {
 func longPattern(list string) string {
 	var patterns []string
 	for line := range strings.SplitSeq(list, "\n") {
-		if fields := strings.Split(line, "\t"); len(fields) == 3 && fields[0] == resultLong {
+		if fields := strings.Split(line, "\t"); len(fields) == 4 && fields[0] == resultLong {
 			levels := strings.ReplaceAll(regexp.QuoteMeta(fields[2]), "/", "$/^")
 			patterns = append(patterns, "^"+levels+"$")
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"testudo/internal/platform/sorted"
@@ -15,15 +16,25 @@ import (
 const resultLong = "long"
 
 // event is one line of "go test -json"; see "go doc test2json".
-type event struct{ Action, Package, Test, Output string }
+type event struct {
+	Action, Package, Test string
+	Output, OutputType    string
+	Elapsed               float64 // seconds
+}
 
-// outputs holds the lines of one package by test, until the test passes. The package's own lines
-// have the key "".
-type outputs map[string][]string
+// outputs holds the output of one package by test, until the test passes. The package's own output
+// has the key "".
+type outputs map[string]output
 
-// record reads the JSON of go test. It writes the packages' results and the output of failed
-// tests to out, and a line for each test to list.
-func record(in io.Reader, out, list io.Writer) error {
+// report has the destinations of record.
+type report struct {
+	out      io.Writer // the packages' results, and the output of failed tests
+	list     io.Writer // a line for each test
+	failures io.Writer // the name and the reason of each failed test
+}
+
+// record reads the JSON of go test, and writes the report.
+func (r report) record(in io.Reader) error {
 	packages := map[string]outputs{}
 	events := json.NewDecoder(in)
 	for {
@@ -38,30 +49,33 @@ func record(in io.Reader, out, list io.Writer) error {
 		if packages[e.Package] == nil {
 			packages[e.Package] = outputs{}
 		}
-		if err := packages[e.Package].add(e, out, list); err != nil {
+		if err := r.add(packages[e.Package], e); err != nil {
 			return err
 		}
 	}
 }
 
-func (o outputs) add(e event, out, list io.Writer) (err error) {
+func (r report) add(o outputs, e event) (err error) {
 	isEnd := e.Action == "pass" || e.Action == "fail" || e.Action == "skip"
 	switch {
 	case e.Action == "build-output":
-		_, err = io.WriteString(out, e.Output)
+		_, err = io.WriteString(r.out, e.Output)
 	case e.Action == "output":
-		o[e.Test] = append(o[e.Test], e.Output)
+		o[e.Test] = append(o[e.Test], line{e.OutputType, e.Output})
+	case e.Action == "fail" && e.Test == "":
+		err = r.failPackage(e.Package, o)
 	case isEnd && e.Test == "":
-		_, err = io.WriteString(out, o.endPackage(e.Action))
+		own := o[""]
+		_, err = io.WriteString(r.out, own[max(len(own)-1, 0):].String())
 	case isEnd:
-		_, err = fmt.Fprintf(list, "%s\t%s\t%s\n", o.endTest(e.Test, e.Action), e.Package, e.Test)
+		_, err = fmt.Fprintf(r.list, "%s\t%s\t%s\t%.2f\n", o.endTest(e.Test, e.Action), e.Package, e.Test, e.Elapsed)
 	}
 	return err
 }
 
 // endTest returns the result of a test, and forgets its output unless it has failed.
 func (o outputs) endTest(test, action string) string {
-	isLong := action == "skip" && strings.Contains(strings.Join(o[test], ""), long.SkipPrefix)
+	isLong := action == "skip" && strings.Contains(o[test].String(), long.SkipPrefix)
 	if action != "fail" {
 		delete(o, test)
 	}
@@ -71,17 +85,25 @@ func (o outputs) endTest(test, action string) string {
 	return action
 }
 
-// endPackage returns the last line of a package, or after a failure all that is left. That includes
-// the tests that a panic or a timeout has interrupted.
-func (o outputs) endPackage(action string) string {
+// failPackage writes all output that is left. That includes the tests that a panic or a timeout has
+// interrupted.
+func (r report) failPackage(name string, o outputs) error {
 	own := o[""]
-	if action != "fail" && len(own) > 0 {
-		return own[len(own)-1]
-	}
 	delete(o, "")
-	var lines []string
+	var printed output
+	var failures strings.Builder
 	for _, test := range sorted.Keys(o) {
-		lines = append(lines, o[test]...)
+		printed = append(printed, o[test].withReasonLast()...)
+		if reason := o[test].reason(); len(reason) > 0 {
+			fmt.Fprintf(&failures, "%s %s\n%s", name, test, reason)
+		}
 	}
-	return strings.Join(append(lines, own...), "")
+	if failures.Len() == 0 { // as after a failed build, or a leak of goroutines
+		fmt.Fprintf(&failures, "%s\n%s", name, own.reason())
+	}
+	if _, err := io.WriteString(r.out, slices.Concat(printed, own).String()); err != nil {
+		return err
+	}
+	_, err := io.WriteString(r.failures, failures.String())
+	return err
 }

@@ -3,6 +3,7 @@ package sample
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"testudo/internal/testkit/long"
@@ -22,6 +23,11 @@ func TestEnd(t *testing.T) {
 	switch os.Getenv("SAMPLE") {
 	case "fail":
 		t.Fail()
+	case "log":
+		t.Cleanup(func() { t.Log(strings.Repeat("a node's log\n", 20)) })
+		t.Fatal("the wait ran out:\nits second line")
+	case "panic":
+		panic("the end")
 	case "exit":
 		os.Exit(1)
 	}
