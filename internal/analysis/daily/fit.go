@@ -28,9 +28,11 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 		w.measureLag(st)
 		isFull := false
 		for _, l := range st {
-			err := w.finishListing(ctx, l)
-			failed.add(err)
-			isFull = isFull || isDiskFull(err)
+			pastErr := w.finishSeries(ctx, l.past)
+			failed.add(pastErr)
+			cutErr := w.compressCut(ctx, l) // also after a failure, or older days would go in their place
+			failed.add(cutErr)
+			isFull = isFull || isDiskFull(pastErr) || isDiskFull(cutErr)
 		}
 		w.isOverLimit = false
 		w.measureLag(st)
@@ -47,12 +49,8 @@ func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, erro
 	}
 }
 
-// finishListing signs and compresses past days. With a limit of size, it also compresses the
-// finished files of today.
-func (w *worker) finishListing(ctx context.Context, l *listing) error {
-	if err := w.finishSeries(ctx, l.past); err != nil {
-		return err
-	}
+// compressCut compresses the finished files of today, if there is a limit of size.
+func (w *worker) compressCut(ctx context.Context, l *listing) error {
 	if l.cut == nil || !w.Settings.Compress || !w.Retention.MaxSize.IsSet() {
 		return nil
 	}
@@ -77,8 +75,10 @@ func (w *worker) measureAgain(st stock) {
 		for _, d := range l.all {
 			w.measure(d)
 		}
-		if l.open != nil {
-			l.open.bytes = min(l.open.bytes, w.sizeLimit(l.series)/dayfile.PartsPerLimit)
+		for i, p := range l.open {
+			if p.plain {
+				l.open[i].bytes = min(p.bytes, w.sizeLimit(l.series)/dayfile.PartsPerLimit)
+			}
 		}
 	}
 }

@@ -98,6 +98,40 @@ func TestFit_CompressesBeforeItDeletes(t *testing.T) {
 	}
 }
 
+// The writer may begin a file at any moment of a round. Its earlier files will be compressed, so their
+// present size must not displace older days.
+func TestFit_KeepsOldDaysWhileTheWriterCutsAFile(t *testing.T) {
+	const d = december
+	large := strings.Repeat("an alert\n", 150<<10)
+	for moment, linked := range map[string]string{
+		"the link names a file that the listing lacks": "logs/alerts/unlisted",
+		"the link was read before it moved":            d + "18.json",
+	} {
+		t.Run(moment, func(t *testing.T) {
+			w := newWorker(t, files{d + "16.json.gz": noise(500), d + "18.json": large, d + "18-001.json": large, "logs/alerts/unlisted": ""})
+			writing(t, w, linked)
+			w.Retention.MaxSize = "1MiB"
+			check.Must(t, runRound(t, w.finishDays, today))
+			wantKept(t, w, d+"16.json", true)
+		})
+	}
+}
+
+func TestFit_CompressesTodaysFilesAlthoughAPastDayHasNoRoom(t *testing.T) {
+	const d = december
+	w := onSmallDisk(t, "4m")
+	put(t, w, files{
+		d + "16.json.gz": noise(500), d + "17.json": noise(1000), d + "18.json": strings.Repeat("an alert\n", 200<<10), d + "18-001.json": "",
+	})
+	writing(t, w, d+"18-001.json")
+	w.Retention.MaxSize = "50%"
+	_ = runRound(t, w.finishDays, today) // it reports the full disk, and is repeated
+	check.Must(t, runRound(t, w.finishDays, today))
+	wantKept(t, w, d+"16.json", true)
+	wantKept(t, w, d+"17.json", true)
+	wantKept(t, w, d+"18.json", true)
+}
+
 func TestFit_DeletesTodaysFirstFilesAndSignsTheRest(t *testing.T) {
 	const d = december
 	w := newWorker(t, files{d + "18.json": noise(600), d + "18-001.json": noise(600), d + "18-002.json": "open"})

@@ -26,8 +26,8 @@ type listing struct {
 	isLate bool // the analysis may still write to a past day
 
 	// With Options.OwnsFiles; each may be nil.
-	open *part // the file that is being written
-	cut  *day  // the earlier files of its day
+	open []part // the file that is being written, and any that the writer has begun since
+	cut  *day   // the earlier files of its day
 }
 
 // stock holds the listings in the order of analysisSeries.
@@ -81,14 +81,14 @@ func (w *worker) newListing(s series, days []*day, today time.Time) *listing {
 // findOpen sets l.open and l.cut, which share the parts of d.
 func (w *worker) findOpen(l *listing, d *day) {
 	open := slices.IndexFunc(d.parts, func(p part) bool { return w.isLinked(d, p) })
-	if open < 0 {
+	if open < 0 { // the writer has moved the link since the listing, so no file counts as finished yet
+		l.open = d.parts
 		return
 	}
 	if w.IsStopped && d.parts[open].bytes > 0 {
 		open++
-	} else {
-		l.open = &d.parts[open]
 	}
+	l.open = d.parts[open:]
 	if open > 0 {
 		l.cut = d.with(d.parts[:open:open]...)
 	}
