@@ -71,7 +71,8 @@ func TestFull_VolumesRecoverThroughOneSetting(t *testing.T) {
 		check.Must(t, n.Start())
 	}
 	first := f.Nodes()[0]
-	awaitStatus(t, first, "That is only the node's reserve.")
+	// The free space isn't a sign: it ends a little above or below the floor.
+	awaitStatus(t, first, "The files in logs/alerts can't be written: "+diskreserve.ErrReached.Error())
 	awaitSales(t, f, func(found map[string]int, isComplete bool) bool { return len(found) == len(read) && !isComplete })
 
 	check.Must(t, os.WriteFile(filepath.Join(mounted, "testudo.yaml"), []byte(withRetention(first, "max_size", "28%")), 0o600))

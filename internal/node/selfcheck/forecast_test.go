@@ -33,3 +33,15 @@ func TestDaysLeft(t *testing.T) {
 		}
 	}
 }
+
+func TestDisk_SaysWhenOnlyTheReserveIsLeft(t *testing.T) {
+	for free, want := range map[int64]string{
+		5 << 20: "The file system of the home has 5.0 MiB of 100.0 MiB left. That is only the node's reserve.",
+		6 << 20: "The file system of the home has 6.0 MiB of 100.0 MiB left. It lasts less than 1 day.",
+	} {
+		disk := Disk{Dir: ".", Bytes: Room{Free: free, Total: 100 << 20}, Lasts: new(diskreserve.Days)}
+		if got := disk.String(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
