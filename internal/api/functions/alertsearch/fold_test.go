@@ -21,6 +21,7 @@ type happening struct {
 	text              string
 	address, account  string
 	group             string // of the rule
+	technique         string // of the rule
 	data              string // takes the place of address and account
 }
 
@@ -35,10 +36,14 @@ func (h happening) line() string {
 	if text == "" {
 		text = fmt.Sprint("Step ", h.rule)
 	}
+	mitre := ""
+	if h.technique != "" {
+		mitre = fmt.Sprintf(`,"mitre":{"id":[%q]}`, h.technique)
+	}
 	at := foldStart.Add(time.Duration(h.minute) * time.Minute)
-	return fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d","groups":["local",%q]},`+
-		`"agent":{"id":"%s","name":"host-%d"},"data":%s}`+"\n",
-		at.Format("2006-01-02T15:04:05.000-0700"), h.level, text, h.rule, h.group, agent.ID(h.host), h.host, data)
+	return fmt.Sprintf(`{"timestamp":%q,"rule":{"level":%d,"description":%q,"id":"%d","groups":["local",%q]%s},`+
+		`"agent":{"id":"%s","name":"host-%d","ip":"10.1.0.%[8]d"},"data":%s}`+"\n",
+		at.Format("2006-01-02T15:04:05.000-0700"), h.level, text, h.rule, h.group, mitre, agent.ID(h.host), h.host, data)
 }
 
 // happen writes alerts into a file of the last days.
@@ -179,6 +184,47 @@ func TestFold_LinksNeedARareParty(t *testing.T) {
 			own := rows[slices.IndexFunc(rows, func(r InboxRow) bool { return slices.Contains(r.Rules, 20) })]
 			if slices.Contains(own.Rules, 22) != c.isLinked || len(own.Hosts) > 1 != c.isLinked {
 				t.Error(sketch(rows))
+			}
+		})
+	}
+}
+
+// An intruder gets from host 1 to host 2 on a patch day. Only a login of level 3 shows the way.
+func TestFold_FollowsTheIntruder(t *testing.T) {
+	const intruder, whole, firstHost = "203.0.113.66", "incident 20@1*1 21@1*1 550@2*2", "incident 20@1*1 21@1*1"
+	login := func(host int, address, account string) happening {
+		return happening{minute: 20, rule: 5715, level: 3, host: host, address: address, account: account, group: "authentication_success"}
+	}
+	everywhere := func(h happening) (list []happening) {
+		for h.host = 11; h.host < 21; h.host++ {
+			list = append(list, h)
+		}
+		return list
+	}
+	guess := happening{minute: -30, rule: 5763, level: 10, address: intruder, account: "git", group: "authentication_failures"}
+	for name, c := range map[string]struct {
+		alerts []happening
+		want   string
+	}{
+		"as root from the first host":   {[]happening{login(2, "10.1.0.1", "root")}, whole},
+		"with the backup's account":     {append(everywhere(login(0, "10.0.0.9", "backup")), login(2, "10.1.0.1", "backup")), whole},
+		"after guessing everywhere":     {append(everywhere(guess), login(2, intruder, "root")), whole},
+		"with an account that bots try": {append(everywhere(guess), login(2, "198.51.100.1", "git")), whole},
+		"not from a jump host":          {append(everywhere(login(0, "10.1.0.1", "ann")), login(2, "10.1.0.1", "root")), firstHost},
+		"not by guessing alone":         {everywhere(guess), firstHost},
+		"not into a mere patch day":     {[]happening{login(11, "10.1.0.1", "root")}, firstHost},
+	} {
+		t.Run(name, func(t *testing.T) {
+			patch := happening{minute: 30, rule: 550, level: 7, host: 2, text: "The file /usr/bin/curl was modified."}
+			w := newInboxWorld(t, "a", "b")
+			w.nodes[0].happen(2,
+				happening{rule: 20, level: 12, host: 1, address: intruder, account: "git", technique: validAccounts},
+				happening{minute: 1, rule: 21, level: 8, host: 1})
+			w.nodes[1].happen(2, slices.Concat(c.alerts, everywhere(patch))...)
+			w.nodes[1].happen(2, patch, happening{minute: 70, rule: 550, level: 7, host: 2, text: "The file /etc/passwd was modified."})
+			rows := w.rows(admin, inbox.Open)
+			if got := sketch(rows[:1]); got != c.want {
+				t.Errorf("got %s, want %s", got, c.want)
 			}
 		})
 	}

@@ -139,23 +139,25 @@ func joined(pieces []*piece) (out []*piece) {
 
 // folder holds what is known about all pieces of a list.
 type folder struct {
-	hosts map[int]int             // the number of hosts of each rule
-	texts map[int]map[string]bool // the descriptions of each rule
+	hosts  map[int]int            // the number of hosts of each rule
+	alerts map[int]int            // the number of alerts of each rule
+	texts  map[int]map[string]int // the descriptions of each rule, with the number of pieces that have them
 }
 
 func newFolder(pieces []*piece) *folder {
-	f := &folder{hosts: map[int]int{}, texts: map[int]map[string]bool{}}
+	f := &folder{hosts: map[int]int{}, alerts: map[int]int{}, texts: map[int]map[string]int{}}
 	isCounted := map[inbox.Key]bool{}
 	for _, p := range pieces {
 		if key := p.key().inInbox(); !isCounted[key] {
 			isCounted[key] = true
 			f.hosts[p.Rule]++
 		}
+		f.alerts[p.Rule] += p.listed
 		if f.texts[p.Rule] == nil {
-			f.texts[p.Rule] = map[string]bool{}
+			f.texts[p.Rule] = map[string]int{}
 		}
 		for text := range p.Content.Texts {
-			f.texts[p.Rule][text] = true
+			f.texts[p.Rule][text]++
 		}
 	}
 	return f
@@ -164,6 +166,19 @@ func newFolder(pieces []*piece) *folder {
 // isRoutine reports whether a piece is of a kind that the list has everywhere.
 func (f *folder) isRoutine(p *piece) bool {
 	return f.hosts[p.Rule] > fewHosts || p.Level < High && p.Content.Topic != otherTopic
+}
+
+// standsOut reports whether a piece isn't routine, or has a description that no other piece has.
+func (f *folder) standsOut(p *piece) bool {
+	if p.Content.Topic.isNoise() {
+		return false
+	}
+	for text := range p.Content.Texts {
+		if f.texts[p.Rule][text] == 1 {
+			return true
+		}
+	}
+	return !f.isRoutine(p)
 }
 
 // foldRows turns the groups of a search into rows. cuts are those of the search.
@@ -222,15 +237,7 @@ const minRepeats = 3
 
 // incidentsIn returns the pieces of each incident, and the other pieces.
 func (f *folder) incidentsIn(pieces []*piece, cuts []cut) (incidents [][]*piece, rest []*piece) {
-	candidates := map[int][]*piece{}
-	for _, p := range pieces {
-		if p.Cut < 1 || int(p.Cut) > len(cuts) {
-			rest = append(rest, p)
-			continue
-		}
-		number := cuts[p.Cut-1].Incident
-		candidates[number] = append(candidates[number], p)
-	}
+	candidates, rest := f.confirmed(pieces, cuts)
 	repeats := map[int]int{}
 	for _, steps := range candidates {
 		repeats[f.soleRule(steps)]++
@@ -247,6 +254,33 @@ func (f *folder) incidentsIn(pieces []*piece, cuts []cut) (incidents [][]*piece,
 		}
 	}
 	return incidents, joined(rest)
+}
+
+// confirmed returns the pieces that the cuts give to each incident, and the other pieces. A host that only
+// a low alert links joins if something there stands out, so that a login doesn't pull in its patch day.
+func (f *folder) confirmed(pieces []*piece, cuts []cut) (byIncident map[int][]*piece, rest []*piece) {
+	type stage struct {
+		incident int
+		host     hostKey
+	}
+	isCut := func(p *piece) bool { return 1 <= p.Cut && int(p.Cut) <= len(cuts) }
+	stageOf := func(p *piece) stage { return stage{cuts[p.Cut-1].Incident, p.key().host()} }
+	isConfirmed := map[stage]bool{}
+	for _, p := range pieces {
+		if isCut(p) && (!cuts[p.Cut-1].isTentative || f.standsOut(p)) {
+			isConfirmed[stageOf(p)] = true
+		}
+	}
+	byIncident = map[int][]*piece{}
+	for _, p := range pieces {
+		if !isCut(p) || !isConfirmed[stageOf(p)] {
+			rest = append(rest, p)
+			continue
+		}
+		number := stageOf(p).incident
+		byIncident[number] = append(byIncident[number], p)
+	}
+	return byIncident, rest
 }
 
 // soleRule returns the rule of the high pieces if they have only one, and all others are routine. Otherwise
@@ -389,11 +423,14 @@ func (f *folder) sort(rows []InboxRow) {
 	})
 }
 
-// gravity weighs the different rules of an incident. Routine ones add little.
+// gravity weighs the different rules of an incident. Routine ones add little, and those that fire nowhere else add more.
 func (f *folder) gravity(r *InboxRow) (sum int) {
-	weights := map[int]int{}
+	alerts, weights := map[int]int{}, map[int]int{}
 	for _, p := range r.pieces {
-		weight := when(!f.isRoutine(p), 1)
+		alerts[p.Rule] += p.listed
+	}
+	for _, p := range r.pieces {
+		weight := when(!f.isRoutine(p), 1) + when(alerts[p.Rule] == f.alerts[p.Rule], 1)
 		if p.Level >= High {
 			weight += 1 + when(p.Content.IsAttack, 2) + when(p.Content.IsLogin, 3)
 		}

@@ -87,6 +87,9 @@ func (f *folder) titleOf(pieces ...*piece) string {
 		unread += p.unread()
 	}
 	texts := sorted.Keys(alerts)
+	if len(pieces) == 1 { // one host has no outliers that would show such a value
+		slices.SortStableFunc(texts, sensitiveFirst)
+	}
 	slices.SortStableFunc(texts, func(a, b string) int { return alerts[b] - alerts[a] })
 	switch ofRule := f.texts[pieces[0].Rule]; {
 	case len(texts) == 0 && pieces[0].Content.IsFixed && len(ofRule) == 1:
@@ -152,13 +155,15 @@ func outliersIn(pieces []*piece) (outliers []Outlier, unread int) {
 		}
 	}
 	slices.SortStableFunc(outliers, func(a, b Outlier) int {
-		return cmp.Or(when(isSensitive(b.Value), 1)-when(isSensitive(a.Value), 1), perHost[a.Host]-perHost[b.Host])
+		return cmp.Or(sensitiveFirst(a.Value, b.Value), perHost[a.Host]-perHost[b.Host])
 	})
 	return outliers[:min(len(outliers), MaxOutliers)], unread
 }
 
 // sensitiveNames are parts of the paths that give somebody access to a host, or start programs on it.
 var sensitiveNames = []string{"passwd", "shadow", "sudoers", "ssh", "cron", "pam.d", "ld.so.preload", "startup"}
+
+func sensitiveFirst(a, b string) int { return when(isSensitive(b), 1) - when(isSensitive(a), 1) }
 
 func isSensitive(value string) bool {
 	value = strings.ToLower(value)

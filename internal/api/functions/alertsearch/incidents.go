@@ -15,8 +15,8 @@ import (
 const (
 	// linkTime is how far an alert may be from the high alert with which it shares something.
 	linkTime = int64(time.Hour / time.Millisecond)
-	// stepTime is how far an alert may be from a linked one on a further host. An intruder's changes
-	// to files name neither an address nor an account.
+	// stepTime is how far an alert may be from a linked one on a further host, because an intruder's changes
+	// to files name neither an address nor an account. After a login, linkTime applies.
 	stepTime = int64(5 * time.Minute / time.Millisecond)
 	// rarityTime is how far before and after a high alert its rule and its parties are judged.
 	rarityTime = 12 * linkTime
@@ -38,12 +38,17 @@ type hostKey struct {
 
 func (k groupKey) host() hostKey { return hostKey{k.Agent, k.Host} }
 
+func (h hostKey) allRules() groupKey { return groupKey{Agent: h.agent, Host: h.name} }
+
 // cut selects the alerts of a host in a period, which belong to an incident. A ticket can describe
 // such a part of a group, and also the rest. Where cuts overlap, the first one counts.
 type cut struct {
 	Group    groupKey `json:"group"` // its Rule is 0 for all rules
 	When     period   `json:"when"`
 	Incident int      `json:"incident"`
+
+	// isTentative is set if only a low alert links the host; see folder.confirmed. The nodes needn't know it.
+	isTentative bool
 }
 
 // concerns reports whether c applies to a rule on its host.
@@ -163,9 +168,9 @@ func isWidespread(traces []trace) bool {
 	return false
 }
 
-func isSteady(sorted []trace) bool {
+// steadyHosts counts the hosts that have traces in more than fewHours different hours.
+func steadyHosts(sorted []trace) (n int) {
 	lastHour, hours := map[hostKey]int64{}, map[hostKey]int{}
-	steadyHosts := 0
 	for i := range sorted {
 		host, hour := sorted[i].Group.host(), sorted[i].When.First/linkTime
 		if lastHour[host] == hour {
@@ -174,10 +179,10 @@ func isSteady(sorted []trace) bool {
 		lastHour[host] = hour
 		hours[host]++
 		if hours[host] == fewHours+1 {
-			steadyHosts++
+			n++
 		}
 	}
-	return steadyHosts > 1
+	return n
 }
 
 // partyRequest asks for the alerts that name the parties of some bursts.
@@ -196,29 +201,64 @@ func partyRequest(bursts []*burst) *traceRequest {
 	return r
 }
 
+// appearances holds the sorted traces of one party.
+type appearances struct {
+	all, notable, logins []trace // notable ones are from Medium on
+
+	// A node has left out some traces of these sorts.
+	lacksAny, lacksNotable, lacksLogins bool
+}
+
+func appearancesIn(named traces) map[party]appearances {
+	slices.SortFunc(named.List, compareTraces)
+	byParty := map[party]appearances{}
+	for _, t := range named.List {
+		a := byParty[t.Party]
+		a.all = append(a.all, t)
+		if !t.IsLow {
+			a.notable = append(a.notable, t)
+		}
+		if t.IsLogin {
+			a.logins = append(a.logins, t)
+		}
+		byParty[t.Party] = a
+	}
+	for _, s := range named.Crowded {
+		a := byParty[s.Party]
+		a.lacksAny = true
+		a.lacksNotable = a.lacksNotable || !s.IsLow
+		a.lacksLogins = a.lacksLogins || !s.IsLow || s.IsLogin // a node stops tracing a party with too many notable alerts
+		byParty[s.Party] = a
+	}
+	return byParty
+}
+
+// rare returns the traces of the sorts in which the party is rare during a period. An administrator logs in
+// everywhere, but has few notable alerts. A bot guesses passwords everywhere, but gets into few hosts.
+func (a *appearances) rare(judged period) (rare []trace) {
+	isRare := func(sorted []trace) bool {
+		return !isWidespread(around(sorted, judged)) && steadyHosts(around(sorted, judged)) < 2
+	}
+	if !a.lacksAny && isRare(a.all) {
+		return a.all
+	}
+	if !a.lacksNotable && isRare(a.notable) {
+		rare = append(rare, a.notable...)
+	}
+	if !a.lacksLogins && isRare(a.logins) {
+		rare = append(rare, a.logins...)
+	}
+	slices.SortFunc(rare, compareTraces)
+	return slices.Compact(rare)
+}
+
 // link gives each burst the alerts with its rare parties, and joins the bursts that these connect.
 func link(bursts []*burst, named traces) {
-	slices.SortFunc(named.List, compareTraces)
-	all, notable := map[party][]trace{}, map[party][]trace{}
-	for _, t := range named.List {
-		all[t.Party] = append(all[t.Party], t)
-		if !t.IsLow {
-			notable[t.Party] = append(notable[t.Party], t)
-		}
-	}
+	byParty := appearancesIn(named)
 	for _, b := range bursts {
 		for _, p := range slices.SortedFunc(maps.Keys(b.parties), compareParties) {
-			judged := b.parties[p].widened(rarityTime)
-			isRare := func(traces []trace) bool {
-				return !isWidespread(around(traces, judged)) && !isSteady(around(traces, judged))
-			}
-			switch {
-			case slices.Contains(named.Crowded, subject{Party: p}) || !isRare(notable[p]):
-			case slices.Contains(named.Crowded, subject{Party: p, IsLow: true}) || !isRare(all[p]):
-				b.addLinks(notable[p], b.parties[p]) // its ordinary logins say nothing
-			default:
-				b.addLinks(all[p], b.parties[p])
-			}
+			a := byParty[p]
+			b.addLinks(a.rare(b.parties[p].widened(rarityTime)), b.parties[p])
 		}
 	}
 	for _, b := range bursts {
@@ -244,23 +284,32 @@ func (b *burst) addLinks(sorted []trace, named period) {
 }
 
 // cutsOf returns the cuts of linked bursts. Those around the high alerts come first, so that a link can't take
-// an alert from the incident on its own host.
+// an alert from the incident on its own host. Tentative ones come last.
 func cutsOf(bursts []*burst) (cuts []cut) {
 	incidents := map[*burst]int{}
 	for _, b := range bursts {
 		if incidents[b.root()] == 0 {
 			incidents[b.root()] = len(incidents) + 1
 		}
-		whole := groupKey{Agent: b.host.agent, Host: b.host.name}
-		cuts = append(cuts, cut{whole, b.when.widened(linkTime), incidents[b.root()]})
+		cuts = append(cuts, cut{Group: b.host.allRules(), When: b.when.widened(linkTime), Incident: incidents[b.root()]})
 	}
+	var tentative []cut
 	for _, b := range bursts {
 		for _, t := range b.links {
-			if t.Group.host() != b.host && !t.IsLow && len(cuts) < maxCuts {
-				whole := groupKey{Agent: t.Group.Agent, Host: t.Group.Host}
-				cuts = append(cuts, cut{whole, t.When.widened(stepTime), incidents[b.root()]})
+			if t.Group.host() == b.host {
+				continue
+			}
+			c := cut{Group: t.Group.host().allRules(), When: t.When.widened(stepTime), Incident: incidents[b.root()], isTentative: t.IsLow}
+			if t.IsLogin {
+				c.When.Last = t.When.Last + linkTime
+			}
+			if c.isTentative {
+				tentative = append(tentative, c)
+			} else {
+				cuts = append(cuts, c)
 			}
 		}
 	}
-	return cuts
+	cuts = append(cuts, tentative...)
+	return cuts[:min(len(cuts), maxCuts)]
 }

@@ -116,6 +116,7 @@ func (j *job) searchFiles(ctx context.Context) {
 			j.scan.levels = &j.store.levels
 		}
 		j.scan.run(ctx)
+		j.traceOwnAddresses(ctx)
 	}
 	if r.Rows > 0 || r.readsAll() {
 		j.scan.run(ctx)

@@ -76,6 +76,7 @@ func (c *content) addParties(parties []party) {
 // brief holds what the inbox needs of one line. Every user who may read the alert may see all of it.
 type brief struct {
 	description, hint, author string
+	ownAddress                string // the agent's; only in a high alert
 
 	topic             topic
 	isAttack, isLogin bool
@@ -98,6 +99,9 @@ func briefOf(row *Row) *brief {
 		b.hint = row.Hint
 		b.parties = appendParties(nil, values)
 		b.parties = b.parties[:min(len(b.parties), maxGroupParties)]
+	}
+	if row.Level >= High {
+		b.ownAddress = ownAddressIn(row.JSON)
 	}
 	if b.topic != healthTopic {
 		return b

@@ -57,7 +57,7 @@ func (t tags) topic() topic {
 		return vulnerableTopic
 	case t.hasGroup("authentication_failures"):
 		return guessingTopic
-	case t.hasGroup("web_scan", "multiple_drops", "modsecurity"), t.hasGroup("web") && t.hasGroup("attack", "invalid_request"):
+	case t.hasGroup("web_scan", "multiple_drops", "modsecurity"), t.hasGroup("web") && t.hasGroup("attack", "invalid_request", "invalid_access"):
 		return probingTopic
 	case t.hasGroup("dpkg", "yum") && t.hasGroup("config_changed"):
 		return packagesTopic
@@ -67,6 +67,24 @@ func (t tags) topic() topic {
 
 // validAccounts is the technique of a login with stolen or guessed credentials.
 const validAccounts = "T1078"
+
+// role says what the alerts of a rule can contribute to an incident.
+type role struct {
+	mayBeginIncident bool // a high one says that something has happened on its host
+	isAttack         bool // the rule names a technique, and isn't about the attempts of bots
+	isLogin          bool // somebody has logged in
+}
+
+func roleOf(values []alertquery.Value) role {
+	t := tagsOf(values)
+	topic := t.topic()
+	hasFailed := t.hasGroup("authentication_failed", "authentication_failures")
+	return role{
+		mayBeginIncident: topic != healthTopic && topic != vulnerableTopic,
+		isAttack:         len(t.techniques) > 0 && !topic.isNoise(),
+		isLogin:          !hasFailed && (t.hasGroup("authentication_success") || t.hasTechnique(validAccounts)),
+	}
+}
 
 // party is an address or an account that an alert names.
 type party struct {

@@ -45,13 +45,17 @@ type trace struct {
 	Party party    `json:"party,omitzero"` // zero stands for all alerts of the group
 	IsLow bool     `json:"low,omitempty"`  // they are below Medium
 	When  period   `json:"when"`
+
+	IsLogin bool `json:"login,omitempty"` // they report successful logins; only if the request has parties
 }
 
-// subject is what a limit of traces applies to: a rule, or else a party in low or in other alerts.
+// subject has a limit of traces of its own. It is a rule, or a party in one sort of alerts.
 type subject struct {
 	Rule  int32 `json:"rule,omitempty"`
 	Party party `json:"party,omitzero"`
 	IsLow bool  `json:"low,omitempty"`
+
+	IsLogin bool `json:"login,omitempty"`
 }
 
 // traces is a node's answer to a traceRequest.
@@ -68,10 +72,12 @@ type tracer struct {
 	found   map[trace]period // the key's When is the slot's number
 	counts  map[subject]int
 	crowded map[subject]bool
+	attacks map[hostSlot]attackAlert
 }
 
 func newTracer(r *traceRequest) *tracer {
 	t := &tracer{wanted: map[party][]uint64{}, found: map[trace]period{}, counts: map[subject]int{}, crowded: map[subject]bool{}}
+	t.attacks = map[hostSlot]attackAlert{}
 	for _, p := range r.Parties {
 		t.wanted[p] = nil
 		if !strings.Contains(p.Name, ":") { // an IPv6 address has several spellings
@@ -99,28 +105,31 @@ func (t *tracer) addBeginnings(s *scanner) error {
 	partiesOf := func(values []alertquery.Value) []party { return appendParties(nil, values) }
 	addresses := columnReader[[]party]{scanner: s, column: alertquery.Addresses, derive: partiesOf}
 	accounts := columnReader[[]party]{scanner: s, column: alertquery.Accounts, derive: partiesOf}
-	beginnings := columnReader[bool]{scanner: s, column: alertquery.Tags, derive: mayBeginIncident}
+	roles := columnReader[role]{scanner: s, column: alertquery.Tags, derive: roleOf}
 	keyOf := s.groupKeys()
 	for _, row := range s.rows {
 		group := keyOf(row)
 		if t.isCrowded(subject{Rule: group.Rule}) {
 			continue
 		}
-		mayBegin, err := beginnings.of(row)
+		role, err := roles.of(row)
 		if err != nil {
 			return err
 		}
-		if !mayBegin {
+		if !role.mayBeginIncident {
 			continue
 		}
-		t.note(s, row, group, party{})
+		if role.isAttack {
+			t.noteAttack(group, s.hit(row))
+		}
+		t.note(s, row, group, party{}, false)
 		for _, column := range []*columnReader[[]party]{&addresses, &accounts} {
 			parties, err := column.of(row)
 			if err != nil {
 				return err
 			}
 			for _, p := range parties {
-				t.note(s, row, group, p)
+				t.note(s, row, group, p, false)
 			}
 		}
 	}
@@ -145,6 +154,7 @@ func (t *tracer) addNamed(s *scanner, column alertquery.Column) error {
 		return parties
 	}
 	reader := columnReader[[]party]{scanner: s, column: column, derive: named}
+	roles := columnReader[role]{scanner: s, column: alertquery.Tags, derive: roleOf}
 	keyOf := s.groupKeys()
 	for _, row := range s.rows {
 		parties, err := reader.of(row)
@@ -152,7 +162,11 @@ func (t *tracer) addNamed(s *scanner, column alertquery.Column) error {
 			return err
 		}
 		for _, p := range parties {
-			t.note(s, row, keyOf(row), p)
+			role, err := roles.of(row)
+			if err != nil {
+				return err
+			}
+			t.note(s, row, keyOf(row), p, role.isLogin)
 		}
 	}
 	return nil
@@ -171,23 +185,17 @@ func (t *tracer) possibleNames(b *alertindex.Block, isAccount bool) map[string]b
 	return names
 }
 
-// mayBeginIncident reports whether a high alert with these tags says that something has happened on its host.
-func mayBeginIncident(values []alertquery.Value) bool {
-	topic := tagsOf(values).topic()
-	return topic != healthTopic && topic != vulnerableTopic
-}
-
 func (t *tracer) isCrowded(s subject) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.crowded[s]
 }
 
-func (t *tracer) note(s *scanner, row int, group groupKey, p party) {
+func (t *tracer) note(s *scanner, row int, group groupKey, p party, isLogin bool) {
 	ms := s.block.Time(row)
 	_, level := s.block.Rule(s.block.Kind(row))
-	key := trace{Group: group, Party: p, IsLow: level < Medium, When: period{First: ms / traceSlot}}
-	about := subject{Party: p, IsLow: key.IsLow}
+	key := trace{Group: group, Party: p, IsLow: level < Medium, IsLogin: isLogin, When: period{First: ms / traceSlot}}
+	about := subject{Party: p, IsLow: key.IsLow, IsLogin: isLogin}
 	if len(t.wanted) == 0 {
 		about = subject{Rule: group.Rule}
 	}
