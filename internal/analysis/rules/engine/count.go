@@ -54,6 +54,9 @@ func (w *Worker) place(c *rule.Counts) (frequency.Place, bool) {
 			p.Key = frequency.Mix(p.Key, hashText(seed, w.event.Device()))
 		}
 	}
+	if w.rules.trusted.of(c.Rule).countsApart && w.isTrusted() {
+		p.Key = frequency.Mix(p.Key, hashText(seed, trustedPrefix))
+	}
 	if slices.ContainsFunc(c.Different, w.lacksPlace) { // an unknown country isn't another country
 		return p, false
 	}

@@ -2,6 +2,9 @@ package engine
 
 import (
 	"net/netip"
+	"slices"
+	"strings"
+	"unicode"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/rule"
@@ -17,46 +20,75 @@ const trustedPrefix = "Trusted address: "
 
 // trusted holds the trusted addresses, and the rules that obey them.
 type trusted struct {
-	list *trust.List
-	// quiet has a copy of level 0 for each rule that obeys, by rule.Rule.Index. It is nil if the list is empty.
-	quiet []*event.Rule
+	list  *trust.List
+	rules []trustedRule // by rule.Rule.Index; nil if the list is empty
+}
+
+// trustedRule is the effect of trust on one rule.
+type trustedRule struct {
+	effect rule.Trust
+	quiet  *event.Rule // a copy of level 0; nil if trust hides nothing
+	// countsApart is set if the rule counts several addresses together. The trusted ones then get a count of their
+	// own, so that they neither complete nor restart the count of the others.
+	countsApart bool
 }
 
 func newTrusted(from *ruleset.Ruleset) trusted {
 	if from.Trusted == nil || len(from.Trusted.Entries) == 0 {
 		return trusted{}
 	}
-	t := trusted{list: from.Trusted, quiet: make([]*event.Rule, len(from.Rules.All))}
+	t := trusted{list: from.Trusted, rules: make([]trustedRule, len(from.Rules.All))}
 	for i, r := range from.Rules.All {
-		if from.Rules.ObeysTrust(r) {
-			quiet := r.Rule
-			quiet.Level, quiet.NoAR = 0, true
-			quiet.AlwaysLog, quiet.Mail = false, false
-			t.quiet[i] = &quiet
+		effect := from.Rules.Trust(r)
+		if effect == rule.HidesNothing {
+			continue
 		}
+		quiet := r.Rule
+		quiet.Level, quiet.NoAR = 0, true
+		quiet.AlwaysLog, quiet.Mail = false, false
+		t.rules[i] = trustedRule{effect: effect, quiet: &quiet, countsApart: from.Rules.MixesSources(r)}
 	}
 	return t
+}
+
+func (t *trusted) of(r *rule.Rule) trustedRule {
+	if t.rules == nil {
+		return trustedRule{}
+	}
+	return t.rules[r.Index]
+}
+
+// isTrusted reports whether the current event comes from a trusted address.
+func (w *Worker) isTrusted() bool {
+	source, hasSource := w.event.Static.Get(event.SrcIP)
+	if !hasSource {
+		source, _ = dynamic(w.event, rule.WindowsSource)
+	}
+	address, _ := netip.ParseAddr(source)
+	_, isListed := w.rules.trusted.list.Find(address)
+	return isListed
 }
 
 // quietRule returns the rule that stands for r if the current event is an attempt from a trusted address.
 // Otherwise it returns nil.
 func (w *Worker) quietRule(r *rule.Rule) *event.Rule {
-	t := &w.rules.trusted
-	if t.quiet == nil || t.quiet[r.Index] == nil {
+	t := w.rules.trusted.of(r)
+	if t.effect == rule.HidesNothing || !w.isTrusted() {
 		return nil
 	}
-	source, hasSource := w.event.Static.Get(event.SrcIP)
-	if !hasSource {
-		source, _ = dynamic(w.event, "win.eventdata.ipaddress")
+	if w.parent != nil && w.rules.tree.MixesSources(w.parent) && !w.rules.trusted.of(w.parent).countsApart {
+		return nil // the parent's count may include other addresses
 	}
-	address, _ := netip.ParseAddr(source)
-	if _, isTrusted := t.list.Find(address); !isTrusted {
+	if t.effect == rule.HidesScans && !namesScan(w.describe(r)) {
 		return nil
 	}
-	if w.parent != nil && w.rules.tree.MixesSources(w.parent) {
-		return nil
-	}
-	return t.quiet[r.Index]
+	return t.quiet
+}
+
+// namesScan reports whether a signature has the word "scan", as "ET SCAN Nmap" and "tcp_port_scan" have.
+func namesScan(signature string) bool {
+	words := strings.FieldsFunc(strings.ToLower(signature), func(r rune) bool { return !unicode.IsLetter(r) })
+	return slices.Contains(words, "scan") || slices.Contains(words, "portscan")
 }
 
 // concludeQuietly is like conclude, for a rule that quietRule has replaced. It begins no "ignore" period

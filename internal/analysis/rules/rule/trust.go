@@ -8,46 +8,73 @@ import (
 
 // This file decides which rules obey the list of trusted addresses (docs/reference/active-response.md#what-trust-hides).
 
-// DespiteTrust is the group of rules that raise their alerts for trusted addresses too.
-const DespiteTrust = "despite_trust"
+// These groups decide for a rule whether it obeys the list, if its other groups would decide wrongly.
+const (
+	obeysTrust   = "obeys_trust"
+	despiteTrust = "despite_trust"
+)
+
+// WindowsSource is the field that has the client's address in a Windows event, in lower case.
+const WindowsSource = "win.eventdata.ipaddress"
 
 // breakInLevel is the level from which a rule reports that an attack has succeeded.
 const breakInLevel = 12
 
 var (
-	// scanGroups mark the rules for scans and guessing, in the shipped ruleset and in Wazuh's.
-	scanGroups = []string{
+	// attemptGroups mark the rules for scans, guessing and refused mail, in the shipped ruleset and in Wazuh's.
+	attemptGroups = []string{
 		"recon", "web_scan", "modsecurity", "firewall_drop", "firewall_block", "multiple_drops", "multiple_blocks",
-		"authentication_failed", "authentication_failures", "invalid_login",
+		"authentication_failed", "authentication_failures", "invalid_login", "spam", "multiple_spam", obeysTrust,
 	}
 	// probeGroups do the same among the rules for web servers. Elsewhere they may mark an intruder's step.
 	probeGroups = []string{"attack", "sql_injection", "invalid_access", "invalid_request", "access_denied"}
 )
 
-// ObeysTrust reports whether the rule raises no alert for an event from a trusted address. That holds for
-// attempts, and never for a success. r must be a rule of t.
-func (t *Tree) ObeysTrust(r *Rule) bool {
-	groups := SplitGroups(r.Groups)
-	isIn := func(names ...string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(groups, name) })
-	}
+// Trust says which events from a trusted address a rule raises no alert for.
+type Trust uint8
+
+// The effects of trust on a rule.
+const (
+	HidesNothing Trust = iota
+	HidesScans         // the rule passes on the signatures of an IDS, of which only some are about scans
+	HidesAll           // the rule reports attempts, and never a success
+)
+
+// Trust returns the effect of trust on a rule of t.
+func (t *Tree) Trust(r *Rule) Trust {
 	switch {
-	case r.Level == 0, r.IsOwn, r.Login == GoodLogin, r.Scenario == BreakIn, isIn(DespiteTrust):
-		return false
-	case r.Level >= breakInLevel && !isIn("invalid_access"): // an overlong URL has a high level, but is a probe
-		return false
-	case t.MixesSources(r):
-		return false
-	case r.Login == FailedLogin, r.Login == Guessing, isIn(scanGroups...):
-		return true
+	case r.Level == 0, r.IsOwn, r.mayReportSuccess():
+		return HidesNothing
+	case r.reportsAttempts() && t.countsOnlyAttempts(r):
+		return HidesAll
+	case r.inGroup("ids") && r.Counts == nil:
+		return HidesScans
 	}
-	return isIn("web") && isIn(probeGroups...) || r.IsShipped() && isIn("accesslog")
+	return HidesNothing
 }
 
-// MixesSources reports whether a rule counts the events of different addresses together. The last of them
-// may be trusted while the others aren't.
+func (r *Rule) mayReportSuccess() bool {
+	isBreakIn := r.Level >= breakInLevel && !r.inGroup("invalid_access") // an overlong URL has a high level, but is a probe
+	return r.Login == GoodLogin || r.Scenario == BreakIn || isBreakIn || r.inGroup(despiteTrust)
+}
+
+func (r *Rule) reportsAttempts() bool {
+	isWebProbe := r.inGroup("web") && slices.ContainsFunc(probeGroups, r.inGroup) || r.IsShipped() && r.inGroup("accesslog")
+	return r.Login == FailedLogin || r.Login == Guessing || isWebProbe || slices.ContainsFunc(attemptGroups, r.inGroup)
+}
+
+// countsOnlyAttempts returns false for a rule that counts other events than attempts, whatever their addresses. Such
+// a rule follows an account that has logged in, as with many mails or many forbidden requests.
+func (t *Tree) countsOnlyAttempts(r *Rule) bool {
+	if !t.MixesSources(r) || r.Counts.SID == 0 {
+		return true
+	}
+	return slices.ContainsFunc(t.Rules, func(counted *Rule) bool { return counted.ID == r.Counts.SID && counted.reportsAttempts() })
+}
+
+// MixesSources reports whether a rule counts the events of different addresses together.
 func (t *Tree) MixesSources(r *Rule) bool {
 	return r.Counts != nil && !slices.ContainsFunc(r.Counts.Same, func(s Subject) bool {
-		return s == Subject(event.SrcIP) || t.SubjectName(s) == "win.eventdata.ipaddress"
+		return s == Subject(event.SrcIP) || t.SubjectName(s) == WindowsSource
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/testkit/check"
@@ -13,12 +14,19 @@ func TestTrust_HidesAttemptsButNoBreakIn(t *testing.T) {
 	const (
 		counts = `<rule id="100002" level="10" frequency="4" timeframe="60" ignore="600"><if_matched_sid>100001</if_matched_sid>`
 		rest   = `<description>Many.</description><group>authentication_failures,</group></rule>`
+
+		loginAfterFailures = `<rule id="100003" level="10" frequency="4" timeframe="60"><if_sid>5715</if_sid>
+<if_matched_sid>100001</if_matched_sid><same_user/><description>In.</description></rule>`
+		signature = `<rule id="100005" level="6"><if_sid>100001</if_sid><match>SCAN|Trojan</match><group>authentication_echo,</group><description>IDS</description></rule>
+<rule id="100004" level="10"><if_sid>100005</if_sid><description>IDS: $(dstuser)</description><group>ids,</group></rule>`
 	)
 	shipped, err := ruleset.Shipped()
 	check.Must(t, err)
 	shipped.Trusted.List = trust.Parse("192.0.2.0/28\n")
 	then := slices.Concat[[]attempt]
 	stranger := doorFails.with("192.0.2.7", "203.0.113.9")
+	sshRefuses := attempt{text: "sshd[7]: User games from 192.0.2.7 not allowed because not listed in AllowUsers"}
+	sshTimesOut := attempt{text: "sshd[7]: fatal: Timeout before authentication for 192.0.2.7 port 4022"}
 	for _, test := range []struct {
 		name, own string
 		story     []attempt
@@ -32,7 +40,17 @@ func TestTrust_HidesAttemptsButNoBreakIn(t *testing.T) {
 		{"a break-in after a scenario", "", then(times(3, sshFails.on(1), mailFails.on(2), doorFails.on(3)), times(1, sshLogsIn)), "40112@10"},
 		{"a system account", "", times(1, sshLogsIn.with("root", "www-data")), "40101@1"},
 		{"no ignore period for others", counts + "<same_srcip/>" + rest, then(times(4, doorFails), times(4, stranger)), "100002@8"},
-		{"a count of several addresses", counts + rest, then(times(3, stranger), times(1, doorFails)), "100002@4"},
+		{"a count of several addresses", counts + rest, times(9, doorFails), ""},
+		{"strangers among its attempts", counts + rest, times(4, doorFails, stranger, doorFails), "100002@11"},
+		{"a break-in after such a count", counts + rest, then(times(4, doorFails), times(1, sshLogsIn)), "40112@5"},
+		{"refused users", "", times(25, sshRefuses), ""},
+		{"a stranger's refused users", "", times(10, sshRefuses.with("192.0.2.7", "203.0.113.9"), sshRefuses), "5719@19"},
+		{"idle connections", "", times(15, sshTimesOut), ""},
+		{"a stranger's idle connections", "", times(6, sshTimesOut, sshTimesOut.with("192.0.2.7", "203.0.113.9")), "5705@12"},
+		{"a login after others' failures", loginAfterFailures, then(times(3, stranger), times(1, sshLogsIn)), "100003@4"},
+		{"a login after its own failures", loginAfterFailures, then(times(3, doorFails), times(1, sshLogsIn)), "100003@4"},
+		{"an IDS's scan", signature, times(1, doorFails.with("root", "tcp_port_SCAN")), ""},
+		{"an IDS's other signature", signature, times(1, doorFails.with("root", "Scanbox.Trojan")), "100004@1"},
 	} {
 		for _, nodes := range []int{1, 3} {
 			if got := tell(t, loginRules(t, shipped, test.own), test.story, nodes, false); got != test.want {
@@ -48,21 +66,22 @@ func TestTrust_ShippedRules(t *testing.T) {
 	shipped.Sigma = nil
 	set, _, err := shipped.Compile()
 	check.Must(t, err)
-	obeys := map[int]bool{}
+	got := map[int]rule.Trust{}
 	for _, r := range set.Rules.All {
-		obeys[r.ID] = set.Rules.ObeysTrust(r)
-		if r.Level >= 8 && set.Rules.MixesSources(r) && !r.NoAlert {
-			t.Log(r.ID, r.Description)
-		}
+		got[r.ID] = set.Rules.Trust(r)
 	}
-	for _, id := range []int{4151, 87702, 5701, 5710, 5712, 5763, 31101, 31103, 31115, 31151, 31162, 98401, 98406, 98426, 60204, 97900, 97901, 97902} {
-		if !obeys[id] {
-			t.Errorf("rule %d alerts on a trusted scanner", id)
-		}
-	}
-	for _, id := range []int{5715, 40101, 40112, 31168, 31514, 98405, 81628, 80250, 98654} {
-		if is, exists := obeys[id]; is || !exists {
-			t.Errorf("trust hides rule %d, or the rule is gone", id)
+	for want, ids := range map[rule.Trust][]int{
+		rule.HidesAll: {
+			4151, 87702, 5701, 5704, 5705, 5710, 5712, 5719, 5763, 2503, 3301, 3355, 31101, 31103, 31115, 31151, 31162, 98401, 98406,
+			98422, 98426, 60204, 98708, 98574, 98844, 97900, 97901, 97902,
+		},
+		rule.HidesScans:   {20101, 86601, 97992, 81628, 81629, 97693},
+		rule.HidesNothing: {5715, 40101, 40112, 31168, 31514, 98405, 80250, 98654, 98501, 98710, 98363, 98023},
+	} {
+		for _, id := range ids {
+			if effect, exists := got[id]; effect != want || !exists {
+				t.Errorf("rule %d: the effect of trust is %d, want %d; exists: %v", id, effect, want, exists)
+			}
 		}
 	}
 }

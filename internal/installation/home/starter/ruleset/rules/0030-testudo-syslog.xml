@@ -78,7 +78,7 @@
   <rule id="2503" level="5">
     <match>^refused connect from </match>
     <description>hosts.deny refused a connection.</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <rule id="2504" level="9">

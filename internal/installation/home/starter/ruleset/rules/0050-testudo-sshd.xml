@@ -265,19 +265,21 @@
     <if_sid>5700</if_sid>
     <match>^reverse mapping checking </match>
     <description>SSH: the DNS name of $(srcip) doesn't resolve.</description>
+    <group>obeys_trust,</group>
   </rule>
 
   <rule id="5703" level="6" frequency="6" timeframe="360">
     <if_matched_sid>5702</if_matched_sid>
     <same_srcip />
     <description>SSH: many connections from $(srcip), whose DNS name doesn't resolve.</description>
-    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,obeys_trust,</group>
   </rule>
 
   <rule id="5704" level="4">
     <if_sid>5700</if_sid>
     <match>^fatal: Timeout before authentication|^Timeout before authentication</match>
     <description>SSH: $(srcip) didn't log in within LoginGraceTime.</description>
+    <group>obeys_trust,</group>
   </rule>
 
   <rule id="5705" level="10" frequency="6" timeframe="360">
@@ -288,7 +290,7 @@
     <info>Means: Many SSH connections stayed open without a login, which can lock others out or be an attack on a flaw in OpenSSH.</info>
     <info>Check: See which addresses connect, and whether 'testudo vulnerabilities show CVE-2024-6387' names this host.</info>
     <info>Do: Upgrade OpenSSH, and block the addresses that you don't know.</info>
-    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
+    <group>pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,obeys_trust,</group>
   </rule>
 
   <rule id="5748" level="6">
@@ -301,6 +303,7 @@
     <if_sid>5700</if_sid>
     <match>^Bad packet length </match>
     <description>SSH: a packet has an impossible length.</description>
+    <group>obeys_trust,</group>
   </rule>
 
   <rule id="5750" level="0">
@@ -339,7 +342,7 @@
     <if_sid>5700</if_sid>
     <regex type="pcre2">^drop connection #\d+ from \S+ on \S+ penalty</regex>
     <description>SSH: the server blocks $(srcip) for its earlier behaviour.</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <rule id="98025" level="5">

@@ -31,7 +31,7 @@
     <if_sid>35000</if_sid>
     <id>^403$</id>
     <description>Squid: a request of $(srcip) was forbidden.</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <!-- Without a user, status 407 only asks for the password. -->

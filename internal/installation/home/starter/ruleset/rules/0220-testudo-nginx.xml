@@ -137,12 +137,14 @@
     <if_sid>31301</if_sid>
     <regex type="pcre2">$HEAD limiting (?:requests|connections)</regex>
     <description>nginx: a client exceeds a rate limit.</description>
+    <group>obeys_trust,</group>
   </rule>
 
   <rule id="98422" level="7" frequency="50" timeframe="60">
     <if_matched_sid>98421</if_matched_sid>
     <same_srcip />
     <description>nginx: $(srcip) keeps exceeding a rate limit.</description>
+    <group>obeys_trust,</group>
   </rule>
 
   <rule id="98423" level="4">

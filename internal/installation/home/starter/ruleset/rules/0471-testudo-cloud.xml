@@ -160,7 +160,7 @@
     <field name="aws.errorMessage" type="pcre2">^MultiFactorAuthentication failed</field>
     <description>AWS: wrong second factor of $(dstuser).</description>
     <mitre><id>T1110.001</id></mitre>
-    <group>aws_cloudtrail,access_denied,authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+    <group>aws_cloudtrail,access_denied,authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,despite_trust,</group>
   </rule>
 
   <rule id="97403" level="10">
@@ -1075,7 +1075,7 @@
     <regex type="pcre2">"value": ?"(?:incorrect_answer_entered|Challenge Failed)</regex>
     <description>Google: $(dstuser) failed a login challenge.</description>
     <mitre><id>T1110.001</id></mitre>
-    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,despite_trust,</group>
   </rule>
 
   <rule id="97463" level="7">

@@ -36,7 +36,7 @@
     <info>Check: Ask the user whether they pressed the button by mistake, and look for other logins from this address.</info>
     <info>Do: Unless it was a mistake, change the user's password and end their sessions.</info>
     <mitre><id>T1078</id></mitre>
-    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,despite_trust,</group>
   </rule>
 
   <rule id="98364" level="3">

@@ -31,14 +31,14 @@
     <if_sid>97090</if_sid>
     <regex type="pcre2">: update(?: forwarding)?(?: \S+)? denied|^(?:denied|unapproved) update from </regex>
     <description>BIND: refused an update from $(srcip).</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <rule id="97094" level="5">
     <if_sid>97090</if_sid>
     <regex type="pcre2">: request has invalid signature: </regex>
     <description>BIND: a request of $(srcip) has a wrong signature.</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <rule id="98276" level="0" accuracy="0" noalert="1">

@@ -62,6 +62,6 @@
     <if_sid>98310</if_sid>
     <status type="pcre2">^(?:unknown client|Shared secret is incorrect)$</status>
     <description>FreeRADIUS: ignored a request of $(srcip): $(status).</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 </group>

@@ -58,7 +58,7 @@
     <if_sid>97080</if_sid>
     <regex type="pcre2">^\s*Denied connection from </regex>
     <description>Samba: $(srcip) isn't an allowed host.</description>
-    <group>access_denied,</group>
+    <group>access_denied,obeys_trust,</group>
   </rule>
 
   <rule id="98297" level="0" accuracy="0" noalert="1">

@@ -23,7 +23,7 @@
     <field name="vaultwarden.message" type="pcre2">^(?:Invalid TOTP code|Token is invalid(?:[!.] IP: |$)|Recovery code is incorrect|Invalid Yubikey OTP)</field>
     <description>Vaultwarden: wrong second factor.</description>
     <mitre><id>T1110.001</id></mitre>
-    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,</group>
+    <group>authentication_failed,pci_dss_10.2.4,nist_800_53_AC.7,hipaa_164.312.b,gdpr_IV_32.2,tsc_CC6.1,despite_trust,</group>
   </rule>
 
   <rule id="97533" level="5">
