@@ -53,13 +53,17 @@ func blockThroughThePage(t *testing.T, worker *apitest.Node) {
 	values.Set("ip", blockedAddress)
 	user.post(form, "/page/blocks/new", values)
 	id := awaitBlock(t, worker, "active: 1 disconnected, 2 confirmed")
-	for _, path := range []string{"/page/blocks", "/page/blocks/" + id} {
-		if html := user.get(path).html; !strings.Contains(html, "In force on 2 of 3") || !strings.Contains(html, "&lt;b&gt;secret") {
-			t.Errorf("%s: %s", path, html)
-		}
-	}
-	if text := user.get("/page/address?ip=" + blockedAddress).text(); !strings.Contains(text, "In force on 2 of 3") {
-		t.Errorf("the view of the address lacks its block: %s", text)
+	for path, reason := range map[string]string{
+		"/page/blocks":                       "&lt;b&gt;secret",
+		"/page/blocks/" + id:                 "&lt;b&gt;secret",
+		"/page/address?ip=" + blockedAddress: "",
+	} {
+		check.Within(t, time.Minute, func() string { // an agent that gets new shared files must confirm again
+			if html := user.get(path).html; !strings.Contains(html, "In force on 2 of 3") || !strings.Contains(html, reason) {
+				return path + ": " + html
+			}
+			return ""
+		})
 	}
 	if log := worker.Read("logs/api-audit.log"); !strings.Contains(log, `"change":"Block address"`) || !strings.Contains(log, "id="+id) {
 		t.Errorf("the audit log lacks the block: %s", log)

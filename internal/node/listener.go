@@ -96,7 +96,7 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 	}
 	watch.Port, watch.Ask = s.listener, requests.AskQuietly
 	blocks.Port, blocks.Ask = s.listener, requests.AskQuietly
-	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents")}
+	pushing := push.Config{Home: b.home, Counts: &s.counts, Log: b.taskLog("Agents"), Delivered: blocks.ExpectReload}
 	if db.watcher != nil {
 		pushing.Changes = db.watcher.Follow()
 	}

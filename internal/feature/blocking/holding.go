@@ -41,7 +41,8 @@ func (o *order) isLift() bool { return o.Timeout == block.LiftTimeout }
 func (o *order) ends() time.Time { return o.First.Add(o.Timeout) }
 
 func (o *order) needsRetry(now time.Time) bool {
-	return !o.IsAnswered && now.Sub(o.Last) >= min(firstRetry<<min(o.Tries-1, 8), lastRetry)
+	doublings := min(max(o.Tries-1, 0), 8)
+	return !o.IsAnswered && now.Sub(o.Last) >= min(firstRetry<<doublings, lastRetry)
 }
 
 // proof is an agent's confirmation. The zero value means that there is none.

@@ -2,6 +2,7 @@ package blocking
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"log/slog"
 	"time"
@@ -43,7 +44,7 @@ type Master struct {
 	Config
 	failures logging.Recurring
 
-	turn  chan struct{} // holds a value while a caller uses the fields below
+	lock  chan struct{} // a mutex for the fields below, whose callers can stop waiting
 	state *state        // nil until the table is loaded
 	fleet *fleet        // of the last round that succeeded; nil before the first
 	began time.Time     // of that round
@@ -52,7 +53,7 @@ type Master struct {
 
 // NewMaster returns a Master. The caller must call Run.
 func NewMaster(c Config) *Master {
-	return &Master{Config: c, turn: make(chan struct{}, 1), saved: map[string]cursor{}}
+	return &Master{Config: c, lock: make(chan struct{}, 1), saved: map[string]cursor{}}
 }
 
 // Run keeps the blocks in force until ctx ends.
@@ -79,8 +80,8 @@ func (m *Master) Run(ctx context.Context) error {
 // withState loads the table if necessary, and calls use while no other caller has the state.
 func (m *Master) withState(ctx context.Context, use func() error) error {
 	select {
-	case m.turn <- struct{}{}:
-		defer func() { <-m.turn }()
+	case m.lock <- struct{}{}:
+		defer func() { <-m.lock }()
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -94,7 +95,7 @@ func (m *Master) withState(ctx context.Context, use func() error) error {
 	return use()
 }
 
-// refresh runs a round, unless the last one is fresh. The caller has the turn.
+// refresh runs a round, unless the last one is fresh. The caller holds m.lock.
 func (m *Master) refresh(ctx context.Context) error {
 	if time.Since(m.began) < freshTime {
 		return nil
@@ -107,14 +108,17 @@ func (m *Master) save(ctx context.Context) error {
 }
 
 // change saves a user's change to a block, or leaves the state as it was. It then runs a round, so that the
-// agents get their commands at once. The caller has the turn.
+// agents get their commands at once. The caller holds m.lock.
 func (m *Master) change(ctx context.Context, r record) error {
-	alone := newState(nil)
-	alone.putBlock(r)
-	if err := alone.save(func(changes ledger.Records) error { return m.Tables.Store(Table).Commit(ctx, changes) }); err != nil {
+	r.Version = version
+	value, err := json.Marshal(r)
+	if err != nil {
 		return err
 	}
-	m.state.blocks[r.ID] = alone.blocks[r.ID]
+	if err := m.Tables.Store(Table).Commit(ctx, ledger.Records{blockPrefix + r.ID: value}); err != nil {
+		return err
+	}
+	m.state.blocks[r.ID] = r
 	delete(m.state.unsaved, blockPrefix+r.ID)
 	if err := m.round(ctx); err != nil {
 		m.began = time.Time{} // the change stands; Run repeats the round, and reports its error

@@ -71,6 +71,10 @@ func TestBlock_NamesEachOutcome(t *testing.T) {
 		w.pass(moment)
 		w.want(id, "active: 1 failed, 1 no answer, 2 skipped, 3 confirmed")
 
+		own.link = 0
+		w.pass(moment)
+		w.want(id, "active: 1 failed, 1 no answer, 1 disconnected, 1 skipped, 3 confirmed")
+
 		away.link = 0
 		w.lift(id)
 		w.pass(2 * moment)
@@ -99,6 +103,43 @@ func TestBlock_ReturnsAfterWhateverEndsIt(t *testing.T) {
 				w.pass(moment)
 				accident(w, w.machines[0])
 				w.pass(probeInterval + moment)
+				w.want(id, "active: 1 confirmed")
+			}, "web")
+		})
+	}
+}
+
+func TestBlock_IsNotConfirmedAfterAnUnseenReload(t *testing.T) {
+	for name, story := range map[string]func(*world, *machine){
+		"new shared files": func(w *world, m *machine) {
+			w.node.ExpectReload(m.host.ID)
+			w.pass(2 * shortRound) // the old process takes the repeated command
+			m.reload()
+			m.isBusy = true
+			w.pass(reloadTime + 2*shortRound)
+		},
+		"soon after it has connected": func(w *world, m *machine) {
+			m.link = 0
+			w.pass(probeInterval)
+			w.connect(m)
+			w.pass(moment)
+			m.reload()
+			w.pass(probeInterval + moment)
+		},
+		"before its first answer": func(w *world, m *machine) {
+			m.isBusy = true
+			w.connect(m)
+			w.pass(moment)
+			m.reload()
+			m.isBusy = false
+			w.pass(probeInterval + moment)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inWorld(t, func(_ *testing.T, w *world) {
+				id := w.block("4h")
+				w.pass(moment)
+				story(w, w.machines[0])
 				w.want(id, "active: 1 confirmed")
 			}, "web")
 		})

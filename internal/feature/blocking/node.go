@@ -22,7 +22,8 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-const feature = "blocks"
+// Feature is announced by the workers that pass blocks on.
+const Feature = "blocks"
 
 // nodeCommand passes commands to a worker, and asks for its agents' sessions and reports.
 var nodeCommand = operator.Command[question, answer]{Name: "t_blk_sync"}
@@ -86,10 +87,7 @@ type Guard interface {
 type watched struct {
 	transcript block.Transcript
 	reports    int // in Node.reports
-
-	probed   time.Time
-	start    *string // when its log collector has started, or "" if it doesn't say; nil before its first answer
-	restarts int
+	liveness
 }
 
 // Node is one node's end of the exchange. It outlives the node's roles, so that a new master gets the reports
@@ -114,7 +112,7 @@ func NewNode(guard Guard) *Node { return &Node{guard: guard, run: rand.Text()[:8
 
 // Offer implements member.Exchange for a worker.
 func (n *Node) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
-	mux.Offer(feature)
+	mux.Offer(Feature)
 	fanout.HandleSlow(mux, nodeCommand.Name, maxMessageBytes, operator.Handle(nodeCommand, n.answer))
 	return nil
 }
@@ -261,8 +259,8 @@ func (n *Node) read(id agent.ID, line string) {
 	if w == nil {
 		return
 	}
-	if block.AnnouncesRestart(line) { // the line may get lost, and the restart may come later; see probe
-		w.restarts++
+	if block.AnnouncesRestart(line) {
+		w.expectReload()
 	}
 	if r, isEnd := w.transcript.Read(line); isEnd {
 		n.keep(id, r)

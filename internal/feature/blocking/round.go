@@ -55,7 +55,7 @@ func (f *fleet) whyUnable(h *agentapi.Host, ip netip.Addr) string {
 }
 
 // round compares the blocks with the agents' answers, and sends the commands that are due. It saves each command
-// before it sends it, so that any later master knows what to lift. The caller has the turn.
+// before it sends it, so that any later master knows what to lift. The caller holds m.lock.
 func (m *Master) round(ctx context.Context) error {
 	began := time.Now()
 	hosts, err := m.Agents.Hosts(ctx)
@@ -108,7 +108,7 @@ func (m *Master) ask(ctx context.Context, f *fleet, commands map[string][]comman
 	}
 	own := questions[m.Cluster.Self]
 	return fanout.Ask(ctx, m.Cluster, fanout.Question[answer]{
-		Feature: feature,
+		Feature: Feature,
 		Timeout: nodeTimeout,
 		Only:    func(node string) bool { return questions[node].Agents != nil },
 		Own:     func(ctx context.Context) (answer, error) { return m.Node.answer(ctx, own) },
@@ -225,12 +225,16 @@ func (s *state) plan(f *fleet, wanted map[place]time.Time, now time.Time) map[st
 	for p, h := range s.holdings {
 		host, session := f.byID[p.agent], f.sessions[p.agent]
 		h.followClock(now)
+		if session == "" { // it isn't connected
+			s.putHolding(h)
+			continue
+		}
 		timeout := h.toLift(now, session)
 		if until, isWanted := wanted[p]; isWanted && f.whyUnable(host, p.ip) == "" {
 			timeout = h.toBlock(until, now, session)
 		}
 		hasRoom := len(commands[host.Node]) < maxCommands && counts[p.agent] < maxAgentCommands
-		if timeout != 0 && session != "" && hasRoom {
+		if timeout != 0 && hasRoom {
 			commands[host.Node] = append(commands[host.Node], command{p.agent, h.send(timeout, now, host.Node, session)})
 			counts[p.agent]++
 		}

@@ -1,6 +1,7 @@
 package blocking
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -154,7 +155,7 @@ func (s *state) deleteHolding(p place) {
 	s.unsaved[p.key()] = nil
 }
 
-// maxCommit limits the records of one commit, which so stays far below ledger.MaxCommit.
+// maxCommit limits the records of one commit, to keep it far below ledger.MaxCommit.
 const maxCommit = 20_000
 
 // save commits the changes. Those that it can't commit stay unsaved.
@@ -191,8 +192,8 @@ func (s *state) sortedBlocks() (active, ended []record) {
 			ended = append(ended, r)
 		}
 	}
-	slices.SortFunc(active, func(a, b record) int { return b.Created.Compare(a.Created) })
-	slices.SortFunc(ended, func(a, b record) int { return b.Until.Compare(a.Until) })
+	slices.SortFunc(active, func(a, b record) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(ended, func(a, b record) int { return cmp.Or(b.Until.Compare(a.Until), cmp.Compare(a.ID, b.ID)) })
 	return active, ended
 }
 

@@ -57,7 +57,7 @@ type viewer struct {
 	isSeen, isAllowed []bool // for each host
 }
 
-// viewer returns a viewer for the last round. The caller has the turn.
+// viewer returns a viewer for the last round. The caller holds m.lock.
 func (m *Master) viewer(p rbac.Permissions) *viewer {
 	v := &viewer{user: newUser(p), state: m.state, fleet: m.fleet, now: wallTime()}
 	v.active, _ = m.state.sortedBlocks()

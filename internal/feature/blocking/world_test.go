@@ -44,6 +44,7 @@ type machine struct {
 	commands  int
 	own       string // its own address
 	isBroken  bool   // it lacks iptables
+	isBusy    bool   // it answers no request
 	isMute    bool   // it doesn't collect active-responses.log
 	offenders bool   // it has <repeated_offenders>
 }
@@ -167,6 +168,9 @@ func (w *world) Link(id agent.ID) (listener.Link, bool) {
 }
 
 func (w *world) ask(_ context.Context, id string, _ []byte) ([]byte, error) {
+	if m := w.machine(id); m.link == 0 || m.isBusy {
+		return nil, context.DeadlineExceeded
+	}
 	return fmt.Appendf(nil, `{"error":0,"data":{"global":{"start":"%d","files":[`, w.machine(id).start), nil
 }
 

@@ -46,6 +46,8 @@ type Config struct {
 	MaxQueued int              // maximum queued pushes; default 65,536. Beyond that, a push waits for the agent's next keep-alive
 	Counts    *traffic.Counts
 	Log       *slog.Logger
+	// Delivered is called when an agent has been sent a file that is new to it. It may be nil.
+	Delivered func(id agent.ID)
 }
 
 // Pusher tracks the merged.mg files of groups and sends them to agents.
@@ -183,14 +185,10 @@ func (p *Pusher) yield(ctx context.Context, d time.Duration) bool {
 
 func (p *Pusher) serve(ctx context.Context, j *job) {
 	err := p.send(ctx, j)
-	p.mu.Lock()
-	if p.busy[j.to.ID] == j {
-		delete(p.busy, j.to.ID)
-		if err == nil {
-			p.delivered[j.to.ID] = j.sum
-		}
+	if p.finish(j, err == nil) && p.c.Delivered != nil {
+		id, _ := agent.ParseID(j.to.ID) // the listener has taken it from a key
+		p.c.Delivered(id)
 	}
-	p.mu.Unlock()
 	if err == nil {
 		p.sent.Add(1)
 	} else {
@@ -199,6 +197,21 @@ func (p *Pusher) serve(ctx context.Context, j *job) {
 	if err != nil && !errors.Is(err, errStopped) && !errors.Is(err, listener.ErrNotConnected) && ctx.Err() == nil {
 		p.log.Warn(fmt.Sprintf("(1246): Unable to send file 'merged.mg' to agent ID '%s'.", j.to.ID), slog.Any("err", err))
 	}
+}
+
+// finish ends a job, and reports whether it has delivered another file than the agent's last push.
+func (p *Pusher) finish(j *job, isSent bool) (isNew bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.busy[j.to.ID] != j {
+		return false
+	}
+	delete(p.busy, j.to.ID)
+	isNew = isSent && p.delivered[j.to.ID] != j.sum
+	if isNew {
+		p.delivered[j.to.ID] = j.sum
+	}
+	return isNew
 }
 
 // Pushes returns the numbers of completed and aborted pushes. An aborted push is

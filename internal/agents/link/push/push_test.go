@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/agents/link/listener"
+	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/recording"
 )
 
@@ -282,6 +284,22 @@ func TestPush_SlowAgentsDelayNobody(t *testing.T) {
 		time.Sleep(time.Second)
 		if got := len(line.take("011")); got != 3 {
 			t.Errorf("%d messages, want 3", got)
+		}
+	})
+}
+
+func TestPush_AnnouncesOnlyNewFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var count atomic.Int32
+		p, _, home := start(t, map[string]string{defaultFile: "a"}, func(c *Config) { c.Delivered = func(agent.ID) { count.Add(1) } })
+		for _, text := range []string{"a", "a", "changed"} {
+			write(t, home, defaultFile, text)
+			time.Sleep(time.Minute)
+			p.Push(peer(1), "default")
+			time.Sleep(time.Minute)
+		}
+		if got := count.Load(); got != 2 {
+			t.Errorf("%d announcements, want 2", got)
 		}
 	})
 }
