@@ -22,20 +22,24 @@ func (c *Restore) restoreCluster(e *command.Env, archive *recovery.Archive, cont
 		return fmt.Errorf("%s has no replicated state, because it is from %s; leave out --cluster", c.source(), origin(archive))
 	}
 	write := func(w io.Writer) error { return backup.CopyLedger(e.Ctx, content, w) }
-	return c.restoreLedger(e, archive.Cluster, archive.Made, write)
+	return c.restoreLedger(e, archive, archive.Made, write)
 }
 
-// restoreLedger saves the present replicated state, and loads the one that write provides. cluster
-// is the name of that state's cluster, or "" if it isn't known.
-func (c *Restore) restoreLedger(e *command.Env, cluster string, made time.Time, write func(io.Writer) error) error {
+// restoreLedger saves the present replicated state, and loads the one that write provides. archive
+// is nil for a backup of only that state.
+func (c *Restore) restoreLedger(e *command.Env, archive *recovery.Archive, made time.Time, write func(io.Writer) error) error {
 	dir, _ := home.Locate(c.Home)
+	cluster := ""
+	if archive != nil {
+		cluster = archive.Cluster
+	}
 	if err := recovery.CheckLedger(e.Ctx, dir, c.source(), cluster); err != nil {
 		return err
 	}
 	masters := clustercmd.MastersRestore{YesFlag: c.YesFlag}
 	masters.Home = c.Home
 	masters.JSON = c.JSON
-	if err := masters.ConfirmRestore(e, c.source(), made); err != nil {
+	if err := masters.ConfirmRestore(e, c.source(), made, archive); err != nil {
 		return err
 	}
 	report, kept, err := recovery.RestoreLedger(e.Ctx, dir, write)
@@ -71,7 +75,7 @@ func (c *Restore) restoreBareLedger(e *command.Env, f *os.File) error {
 	if !command.IsPipe(c.File) && !storeconfig.IsURL(c.File) {
 		made = info.ModTime()
 	}
-	return c.restoreLedger(e, "", made, recovery.CopyOf(f))
+	return c.restoreLedger(e, nil, made, recovery.CopyOf(f))
 }
 
 // restoreDatabase restores a backup of only the agent database. f is nil for one of the node's own.

@@ -49,7 +49,7 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 	case backup.Witness:
 		return text
 	}
-	return text + explainMaster(p) + explainAgents(p)
+	return text + explainMaster(p) + archive.TrustChanges(p.Dir) + explainAgents(p)
 }
 
 // explainMaster says which of a fixed master's data goes back.

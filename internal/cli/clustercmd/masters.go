@@ -237,7 +237,7 @@ func (c *MastersRestore) Run(e *command.Env) error {
 	if err != nil {
 		return fmt.Errorf("look for the backup: %w", err)
 	}
-	if err := c.ConfirmRestore(e, path, info.ModTime()); err != nil {
+	if err := c.ConfirmRestore(e, path, info.ModTime(), nil); err != nil {
 		return err
 	}
 	return c.run(e, failover.Request{Op: failover.OpRestore, File: path})
@@ -251,7 +251,7 @@ func (c *MastersRestore) restorePiped(e *command.Env) error {
 		return err
 	}
 	defer f.Close()
-	if err := c.ConfirmRestore(e, command.InputName(c.File), time.Time{}); err != nil {
+	if err := c.ConfirmRestore(e, command.InputName(c.File), time.Time{}, nil); err != nil {
 		return err
 	}
 	report, _, err := recovery.RestoreLedger(e.Ctx, dir, recovery.CopyOf(f))
@@ -263,8 +263,8 @@ func (c *MastersRestore) restorePiped(e *command.Env) error {
 }
 
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.
-// made is zero if it is unknown.
-func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.Time) error {
+// made is zero if it is unknown. archive is nil for a backup of only the replicated state.
+func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.Time, archive *recovery.Archive) error {
 	report, err := c.ask(e, failover.Request{Op: failover.OpStatus})
 	if err != nil {
 		return err
@@ -286,6 +286,14 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 	if s.Master == "" {
 		explanation += "That includes changes which other members still have. " +
 			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown
+	}
+	switch dir, _ := home.Locate(c.Home); {
+	case archive == nil:
+		explanation += recovery.TrustGoesBack
+	case s.Master == "": // the home's list may itself come from the backup
+		explanation += archive.TrustChanges("")
+	default:
+		explanation += archive.TrustChanges(dir)
 	}
 	for _, warning := range statetables.All().Warnings(s.Master != "") {
 		explanation += warning + "\n"

@@ -185,11 +185,11 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 
 func isStateToCompare(name string) bool {
 	isTable, _ := path.Match(layout.TableFiles, name) // the pattern is valid
-	return isTable || name == layout.KeysMark || daymerge.NeedsText(name)
+	return isTable || name == layout.KeysMark || name == layout.TrustedList || daymerge.NeedsText(name)
 }
 
-// Text returns the content of a small file that a restore doesn't take back as it is: the highest
-// agent id, a small table, a position or a checksum file. It returns nil for other files.
+// Text returns the content of a small file that a restore compares with the home's: the highest agent id,
+// the trusted addresses, a small table, a position or a checksum file. It returns nil for other files.
 func (c *Contents) Text(name string) []byte { return c.entries[name].text }
 
 // ReadTable is like Text, in the form of a ledger.Reader.
