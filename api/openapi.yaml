@@ -12717,7 +12717,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/TrustedAddress"}
         problems:
-          description: The lines of the list's file that trust nothing.
+          description: The lines of the list's file that trust nothing, and the number of nodes that ignore the list.
           type: array
           items: {type: string}
         read_only: {type: string, description: Why the list can't be changed.}

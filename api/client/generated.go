@@ -2396,7 +2396,7 @@ type TrustedAddresses struct {
 	// Note Why the list may be outdated.
 	Note string `json:"note,omitempty,omitzero"`
 
-	// Problems The lines of the list's file that trust nothing.
+	// Problems The lines of the list's file that trust nothing, and the number of nodes that ignore the list.
 	Problems []string `json:"problems,omitempty,omitzero"`
 
 	// ReadOnly Why the list can't be changed.

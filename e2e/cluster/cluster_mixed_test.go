@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/wdb"
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/localcluster"
@@ -32,6 +33,7 @@ func TestPreviousRelease_KeysAndGroups(t *testing.T) {
 			master.SetProgram(program)
 			check.Must(t, master.Stop(e2e.Within(t, time.Minute)), master.Start(), master.WaitReady(e2e.Within(t, time.Minute)))
 			m.change()
+			checkMixedResponses(t, f, program == current)
 		}
 	})
 	t.Run("elected master", func(t *testing.T) {
@@ -46,6 +48,32 @@ func TestPreviousRelease_KeysAndGroups(t *testing.T) {
 			check.Must(t, f.WaitMembers(e2e.Within(t, time.Minute)))
 			m.change()
 		}
+	})
+}
+
+// checkMixedResponses checks that the commands for trust say if a node is too old. The first worker
+// runs this release, and the second one the release before. It also checks that all nodes give agents the
+// master's shared files, because an agent would otherwise restart whenever it moves.
+func checkMixedResponses(t *testing.T, f *localcluster.Cluster, isMasterUpgraded bool) {
+	t.Helper()
+	at, want := f.Workers()[0], "the master runs an older Testudo"
+	if isMasterUpgraded {
+		at, want = f.Master(), "no effect on 1 node with Wazuh or Testudo 0.4"
+	}
+	check.Within(t, e2e.Patience, func() string {
+		out, err := at.Run(t.Context(), "", "trust", "192.0.2.50", "--reason", "Scanner")
+		if err == nil {
+			out, err = at.Run(t.Context(), "", "trust", "list", "--json")
+		}
+		if got := fmt.Sprint(out, err); !strings.Contains(got, want) {
+			return fmt.Sprintf("trust says %q, want %q", got, want)
+		}
+		for _, n := range f.Nodes() {
+			if merged := e2e.ReadFile(n, "etc/shared/default/merged.mg"); strings.Contains(merged, block.CommandPrefix) != isMasterUpgraded {
+				return n.Name + " gives its agents " + merged
+			}
+		}
+		return ""
 	})
 }
 

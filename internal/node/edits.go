@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/api/functions/editapi"
 	"testudo/internal/api/functions/searchapi"
+	"testudo/internal/feature/blocking"
 	"testudo/internal/feature/filecheck"
 )
 
@@ -47,6 +48,9 @@ func (s *apiFunctions) editor(r *role) *editapi.API {
 	cfg.IsMounted = func(file string) bool { return r.master != nil && r.master.isMounted(file) }
 	cfg.PastSilences = func(ctx context.Context) []string {
 		return r.master.history.ChangedFiles(ctx, ruleset.IsSilence)
+	}
+	cfg.CountOldNodes = func(ctx context.Context) int {
+		return len(r.master.cluster.Lacking(ctx, blocking.Feature)) // trust came with the same release
 	}
 	return editapi.New(cfg)
 }

@@ -18,24 +18,33 @@ type Trust struct {
 	Remove trustRemoveCmd `cmd:"" help:"Stop trusting an address or a network."`
 }
 
-// askTrust runs an operation about trusted addresses, and returns the data of its answer.
-func askTrust[T any](e *command.Env, f *command.ClusterFlags, operation string, args ctl.Args) (*T, error) {
-	node, err := f.Target(e, f.HomeFlag)
+// listTrusted returns the list. Unless isQuiet, it prints the list's problems.
+func listTrusted(e *command.Env, node ctl.Target, isQuiet bool) (*editapi.TrustedAddresses, error) {
+	all, err := ctl.Data[editapi.TrustedAddresses](node.Call(e.Ctx, "listTrustedAddresses", nil))
 	if err != nil {
-		return nil, err
+		return nil, node.Advise(err)
 	}
-	data, err := ctl.Data[T](node.Call(e.Ctx, operation, args))
-	return data, node.Advise(err)
+	for _, note := range append(all.Problems, all.Note) {
+		if note != "" && !isQuiet {
+			e.Note("testudo: %s", terminal.OneLine(note))
+		}
+	}
+	return all, nil
 }
 
 // changeTrust runs an operation on one entry, and prints the entry's address with a text.
 func changeTrust(e *command.Env, f *command.ClusterFlags, operation string, args ctl.Args, text string) error {
-	entry, err := askTrust[editapi.TrustedAddress](e, f, operation, args)
+	node, err := f.Target(e, f.HomeFlag)
 	if err != nil {
 		return err
 	}
+	entry, err := ctl.Data[editapi.TrustedAddress](node.Call(e.Ctx, operation, args))
+	if err != nil {
+		return node.Advise(err)
+	}
 	e.Record.Details.Add("ip", entry.IP)
 	e.Record.Details.Add("reason", entry.Reason)
+	_, _ = listTrusted(e, node, false) // only for its problems; the change stands without them
 	return e.Show(f.JSON, entry, entry.IP+" "+text+"\n")
 }
 
@@ -85,14 +94,13 @@ type trustListCmd struct{ command.ClusterFlags }
 
 // Run prints the list.
 func (c *trustListCmd) Run(e *command.Env) error {
-	all, err := askTrust[editapi.TrustedAddresses](e, &c.ClusterFlags, "listTrustedAddresses", nil)
+	node, err := c.Target(e, c.HomeFlag)
 	if err != nil {
 		return err
 	}
-	for _, note := range append(all.Problems, all.Note) {
-		if note != "" && !c.JSON {
-			e.Note("testudo: %s", terminal.OneLine(note))
-		}
+	all, err := listTrusted(e, node, c.JSON)
+	if err != nil {
+		return err
 	}
 	if len(all.Items) == 0 {
 		return e.Show(c.JSON, all, "No trusted addresses.\n")

@@ -31,6 +31,8 @@ func (e *engine) whyAlone(r *Request, token string) string {
 		return ""
 	case l == nil:
 		return "it isn't connected to the master"
+	case !l.s.PeerHas(f.Feature) && l.s.PeerIsTestudo():
+		return "the master runs an older Testudo"
 	case !l.s.PeerHas(f.Feature):
 		return "the master runs Wazuh"
 	case token == "" && l.s.PeerHas(session.FeatureGuarded):

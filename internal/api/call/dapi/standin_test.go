@@ -25,7 +25,7 @@ func TestWorker_StandsInForAMasterThatCannotAnswer(t *testing.T) {
 		{master: current, want: `"m: "`},
 		{master: current, isSingle: true, want: "w: the distributed API is off"},
 		{master: current, isWazuh: true, want: "w: the master runs Wazuh"},
-		{master: functions(t), want: "the master runs Wazuh"},
+		{master: functions(t), want: "the master runs an older Testudo"},
 		{want: "w: it isn't connected"},
 	} {
 		inBubble(t, func(t *testing.T) {

@@ -43,6 +43,8 @@ type Config struct {
 	LoadsWithout func(file string) error
 	// PastSilences returns the silences' files that the history knows. Only a master may call it.
 	PastSilences func(ctx context.Context) []string
+	// CountOldNodes returns the number of nodes that ignore the trusted addresses. Only a master may call it.
+	CountOldNodes func(ctx context.Context) int
 
 	Rules func() *ruleset.Ruleset // the ruleset in use, or nil
 	Alert func(ctx context.Context, c *dapi.Call, reference string) (json string, err error)

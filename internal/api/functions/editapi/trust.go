@@ -19,6 +19,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/terminal"
 )
 
 const (
@@ -57,7 +58,7 @@ func trustedAddressOf(e trust.Entry) TrustedAddress {
 // TrustedAddresses is the list, the newest entry first.
 type TrustedAddresses struct {
 	Items    []TrustedAddress `json:"items"`
-	Problems []string         `json:"problems,omitempty"`  // the lines of the file that trust nothing
+	Problems []string         `json:"problems,omitempty"`  // lines of the file that trust nothing, and nodes that ignore it
 	ReadOnly string           `json:"read_only,omitempty"` // why the list can't be changed
 	Note     string           `json:"note,omitempty"`      // why the list may be outdated
 }
@@ -90,7 +91,7 @@ func (a *API) readTrusted() (content string, _ error) {
 	return trust.Text(data), nil
 }
 
-func (a *API) getTrusted(_ context.Context, c *dapi.Call, _ struct{}) (result.Result, error) {
+func (a *API) getTrusted(ctx context.Context, c *dapi.Call, _ struct{}) (result.Result, error) {
 	if !MayReadTrusted(c.Permissions) {
 		return nil, rbac.Denied(lists.read.Resource)
 	}
@@ -106,7 +107,21 @@ func (a *API) getTrusted(_ context.Context, c *dapi.Call, _ struct{}) (result.Re
 	for _, m := range list.Mistakes {
 		all.Problems = append(all.Problems, fmt.Sprintf("line %d of %s trusts nothing: %v", m.Line, trustedFile.path, m.Err))
 	}
+	if c.Master && len(all.Items) > 0 {
+		all.Problems = append(all.Problems, a.oldNodesProblem(ctx)...)
+	}
 	return result.Data(all)
+}
+
+// oldNodesProblem returns a problem if some nodes ignore the list. It names none, because the user may not
+// be allowed to see them.
+func (a *API) oldNodesProblem(ctx context.Context) []string {
+	count := a.cfg.CountOldNodes(ctx)
+	if count == 0 {
+		return nil
+	}
+	return []string{"the list has no effect on " + terminal.Plural(count, "node") + " with Wazuh or Testudo 0.4, " +
+		"where these addresses still raise alerts and responses; upgrade each such node"}
 }
 
 type newTrust struct {

@@ -2,6 +2,7 @@ package fanout
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -77,6 +78,14 @@ func (c *Cluster) Names() []string {
 func (c *Cluster) Absent() []string {
 	isConnected := func(name string) bool { return c.Session(name) != nil }
 	return slices.DeleteFunc(c.Names()[1:], isConnected)
+}
+
+// Lacking returns the connected workers that lack a feature, because they run Wazuh or an older Testudo.
+func (c *Cluster) Lacking(ctx context.Context, feature string) []string {
+	return slices.DeleteFunc(c.Names()[1:], func(name string) bool {
+		_, err := c.sessionWith(ctx, name, feature)
+		return !errors.Is(err, errTooOld) && !errors.Is(err, errWazuh)
+	})
 }
 
 // Session returns the session with a worker, or nil if the worker isn't connected.
