@@ -63,9 +63,6 @@ type Transcript struct {
 	isDelete bool
 }
 
-// IsIdle reports whether no run is open.
-func (t *Transcript) IsIdle() bool { return !t.open.IP.IsValid() }
-
 // Read takes the next line, and returns a report if the line ends a run.
 func (t *Transcript) Read(line string) (_ Report, isEnd bool) {
 	head, text, _ := strings.Cut(strings.TrimSpace(line), ": ")
@@ -122,7 +119,7 @@ func (t *Transcript) fail(detail string) (_ Report, isEnd bool) {
 }
 
 func (t *Transcript) end(result Result, detail string) (_ Report, isEnd bool) {
-	if t.IsIdle() {
+	if !t.open.IP.IsValid() {
 		return Report{}, false
 	}
 	report := t.open

@@ -66,9 +66,9 @@ func (m *machine) isYoungerThan(age time.Duration) bool { return m != nil && tim
 // New returns the Guard of a node.
 func New(c Config) *Guard { return &Guard{c: c, trusted: trust.NewFile(c.Home)} }
 
-// WhyTrusted returns a reason if an address or host name is on the list of trusted addresses, in
+// whyTrusted returns a reason if an address or host name is on the list of trusted addresses, in
 // <white_list>, or a loopback address.
-func (g *Guard) WhyTrusted(source string) string {
+func (g *Guard) whyTrusted(source string) string {
 	address, isAddress := ParseAddress(source)
 	if address.IsLoopback() {
 		return "it is a loopback address"
@@ -98,11 +98,11 @@ func WhyListed(list *trust.List, err error, address netip.Addr) string {
 	return "it is in the trusted network " + entry.Address()
 }
 
-// WhyProtected returns a reason if no machine may block an address or host name: because of WhyTrusted,
+// WhyProtected returns a reason if no machine may block an address or host name: because it is trusted,
 // or because it is a node, a trusted proxy or a name server. The first call after a pause can take
 // seconds if the master or a name server doesn't answer.
 func (g *Guard) WhyProtected(ctx context.Context, source string) string {
-	if reason := g.WhyTrusted(source); reason != "" {
+	if reason := g.whyTrusted(source); reason != "" {
 		return reason
 	}
 	return g.WhyNeeded(ctx, source)

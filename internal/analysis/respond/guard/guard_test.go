@@ -55,7 +55,7 @@ func TestWhyProtected(t *testing.T) {
 		}
 	}
 	writeTrusted(t, home, "192.0.2.51\n")
-	if g.WhyTrusted("192.0.2.50") != "" || g.WhyTrusted("192.0.2.51") == "" {
+	if g.whyTrusted("192.0.2.50") != "" || g.whyTrusted("192.0.2.51") == "" {
 		t.Error("a change of the list doesn't apply at once")
 	}
 }
@@ -64,12 +64,12 @@ func TestWhyTrusted_UnreadableList(t *testing.T) {
 	home := t.TempDir()
 	writeTrusted(t, home, "192.0.2.50\n")
 	running := New(Config{Home: home})
-	running.WhyTrusted("192.0.2.50")
+	running.whyTrusted("192.0.2.50")
 	writeTrusted(t, home, strings.Repeat("#", 2<<20))
-	if running.WhyTrusted("192.0.2.50") == "" || running.WhyTrusted("192.0.2.51") != "" {
+	if running.whyTrusted("192.0.2.50") == "" || running.whyTrusted("192.0.2.51") != "" {
 		t.Error("the last readable list isn't in use")
 	}
-	if got := New(Config{Home: home}).WhyTrusted("192.0.2.51"); !strings.Contains(got, "can't be read") {
+	if got := New(Config{Home: home}).whyTrusted("192.0.2.51"); !strings.Contains(got, "can't be read") {
 		t.Errorf("without any list: %q", got)
 	}
 }

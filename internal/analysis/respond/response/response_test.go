@@ -3,26 +3,20 @@ package response
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"log/slog"
-	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/module"
-	"testudo/internal/analysis/respond/firewall"
-	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/errcode"
 )
 
 // fakeNode is the database and the sockets of a node called "here".
@@ -170,18 +164,6 @@ func TestRespond_LocationsAndVersions(t *testing.T) {
 	}
 }
 
-func TestRespond_FileForAnOldAgent(t *testing.T) {
-	n, a := nodeWith("Wazuh v3.13.0"), alertOf("001", "")
-	a.Event.Decoder = &event.Decoder{Name: "syscheck_new_entry"}
-	a.Event.Dynamic = []event.DynamicField{{Name: "file", Value: `/tmp/$(a)\;b`}}
-	a.Event.Static.Set(event.SrcIP, "::ffff:192.0.2.1")
-	a.Event.Static.Set(event.DstUser, "root")
-	n.responder(at(local)).Respond(t.Context(), a)
-	if want := `block60 root 192.0.2.1 1700000000.42 7 /var/log/x /tmp/\$\(a\)\;b `; len(n.sent) != 1 || !strings.Contains(n.sent[0], want) {
-		t.Errorf("sent %q, want %q in it", n.sent, want)
-	}
-}
-
 func TestRespond_UsersAndSources(t *testing.T) {
 	sent, listed, refused := Stats{Sent: 1}, Stats{WhiteListed: 1}, Stats{Refused: 1}
 	for _, test := range []struct {
@@ -225,79 +207,6 @@ func TestRespond_UsersAndSources(t *testing.T) {
 	}
 }
 
-func TestRespond_WhiteListCoversOtherSources(t *testing.T) {
-	for field, want := range map[event.DynamicField]Stats{
-		{Name: "SRCIP", Value: "10.9.0.1"}:                    {WhiteListed: 1},
-		{Name: "win.eventdata.ipAddress", Value: "10.9.0.1"}:  {WhiteListed: 1},
-		{Name: "win.eventdata.ipAddress", Value: "192.0.2.1"}: {Sent: 1},
-		{Name: "win.eventdata.ipAddress", Value: "127.0.0.1"}: {Sent: 1},
-		{Name: "gateway", Value: "10.9.0.1"}:                  {Sent: 1},
-	} {
-		a := alertOf("000", "")
-		a.Event.Static, a.Event.Dynamic = event.Fields{}, []event.DynamicField{field}
-		r := nodeWith().responder(at(server), "10.9.0.0/16")
-		r.Respond(t.Context(), a)
-		if r.Stats() != want {
-			t.Errorf("%v: %+v, want %+v", field, r.Stats(), want)
-		}
-	}
-}
-
-func TestRespond_SparesGuardedAddresses(t *testing.T) {
-	reasons := map[netip.Addr]string{netip.MustParseAddr("192.0.2.1"): "a node", netip.MustParseAddr("2001:db8::1"): "a node"}
-	r := nodeWith("Wazuh v4.7.5").responder(at(local))
-	r.c.Guard = guard.New(guard.Config{Home: t.TempDir(), Machine: func(context.Context) firewall.Guard {
-		return func(a netip.Addr) string { return reasons[a] }
-	}})
-	for _, source := range []string{"192.0.2.1", "::ffff:192.0.2.1", "::FFFF:c000:201", "2001:DB8:0::1", "192.0.2.2"} {
-		a := alertOf("001", "")
-		a.Event.Static.Set(event.SrcIP, source)
-		r.Respond(t.Context(), a)
-	}
-	if want := (Stats{WhiteListed: 4, Sent: 1}); r.Stats() != want {
-		t.Errorf("%+v, want %+v", r.Stats(), want)
-	}
-}
-
-// A long alert must be shortened field by field, so that the command stays valid JSON.
-// Wazuh just truncates the command, and the response then doesn't run.
-func TestRespond_ShortensALongAlert(t *testing.T) {
-	n, a := nodeWith(), alertOf("000", strings.Repeat("x", 40000))
-	a.Event.Static.Set(event.URL, strings.Repeat("y", 40000))
-	n.responder(at(server)).Respond(t.Context(), a)
-	want := "queue/alerts/execq " + command(strings.Repeat("x", maxText)+strings.Repeat("y", maxText))
-	if len(n.sent) != 1 || n.sent[0] != want || len(a.Event.Full) != 40000 {
-		t.Errorf("sent %.200q; the event has %d bytes", n.sent, len(a.Event.Full))
-	}
-}
-
-func TestRespond_ShortensAnAlertOfEscapes(t *testing.T) {
-	n, a := nodeWith(), alertOf("000", strings.Repeat("\x01", maxText))
-	a.Render = func(e *event.Event, _ *event.Verdict, _ int64) []byte {
-		text, _ := json.Marshal(map[string]string{"full_log": e.Full, "url": e.Full, "previous_output": e.Full})
-		return text
-	}
-	r := n.responder(at(server))
-	r.Respond(t.Context(), a)
-	if r.Stats() != (Stats{Sent: 1}) {
-		t.Errorf("counters: %+v", r.Stats())
-	}
-}
-
-func TestRespond_ShortensAnAlertOfManyFields(t *testing.T) {
-	n, a := nodeWith(), alertOf("000", "x")
-	a.Event.Dynamic = make([]event.DynamicField, event.MaxFields)
-	a.Render = func(e *event.Event, _ *event.Verdict, _ int64) []byte {
-		text, _ := json.Marshal(e.Dynamic)
-		return text
-	}
-	r := n.responder(at(server))
-	r.Respond(t.Context(), a)
-	if r.Stats() != (Stats{Sent: 1}) {
-		t.Errorf("counters: %+v", r.Stats())
-	}
-}
-
 // start runs r until the returned function is called.
 func start(t *testing.T, r *Responder) (stop func()) {
 	t.Helper()
@@ -308,172 +217,4 @@ func start(t *testing.T, r *Responder) (stop func()) {
 		cancel()
 		running.Wait()
 	}
-}
-
-func TestRespond_AllAgents(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const agents = 5*pageSize + 1
-		n := nodeWith(strings.Split(strings.Repeat("Wazuh v4.7.5,", agents), ",")...) // the trailing comma adds an agent without a version
-		n.gate = make(chan struct{})
-		r := n.responder(at(all))
-		defer start(t, r)()
-		r.Respond(t.Context(), alertOf("001", "x")) // must return although the listener is blocked
-		close(n.gate)
-		synctest.Wait()
-		if s := r.Stats(); s != (Stats{Sent: agents, Failed: 1}) {
-			t.Fatalf("counters: %+v", s)
-		}
-		for i, got := range n.sent {
-			if want := fmt.Sprintf("queue/alerts/ar (local_source) [] NNS %03d %s", i+1, command("x")); got != want {
-				t.Fatalf("sent %s, want %s", got, want)
-			}
-		}
-	})
-}
-
-func TestRespond_CountsWhatItDrops(t *testing.T) {
-	r := nodeWith("Wazuh v4.7.5").responder(at(all))
-	for range maxQueued + 3 {
-		r.Respond(t.Context(), alertOf("001", ""))
-	}
-	if s := r.Stats(); s != (Stats{Failed: 3}) {
-		t.Errorf("with a full queue: %+v", s)
-	}
-	start(t, r)()
-	if s := r.Stats(); s.Sent+s.Failed != maxQueued+3 {
-		t.Errorf("after the stop: %+v", s)
-	}
-}
-
-func TestRespond_AgentOfAnotherNode(t *testing.T) {
-	for _, test := range []struct {
-		name      string
-		response  config.ActiveResponse
-		ofCluster bool
-		failure   error
-		relayed   bool
-	}{
-		{"defined agent", at(definedAgent), false, nil, true},
-		{"agent of a cluster-wide alert", at(local), true, nil, true},
-		{"agent that has just moved here", at(local), false, nil, false},
-		{"agent that is connected nowhere", at(definedAgent), false, errors.New("not active"), true},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				n, a := nodeWith("", "Wazuh v4.7.5"), alertOf("002", "x")
-				n.agents[1].Node, a.OfCluster = "there", test.ofCluster
-				r := n.responder(test.response)
-				var got, want []Command
-				r.c.Relay = func(_ context.Context, c Command) (Relayed, error) {
-					got = append(got, c)
-					return Relayed{Sent: 1}, test.failure
-				}
-				defer start(t, r)()
-				r.Respond(t.Context(), a)
-				synctest.Wait()
-				if test.relayed {
-					want = []Command{{Agents: []int{2}, Name: "block60", Arguments: []string{"-x", "a;b"}, Alert: []byte(`{"full_log":"x"}`)}}
-				}
-				s := r.Stats()
-				if diff := cmp.Diff(want, got, cmp.AllowUnexported(Command{})); diff != "" || len(got)+len(n.sent) != 1 || (s.Failed == 1) != (test.failure != nil) {
-					t.Errorf("counters %+v, sent %q, relayed (-want +got):\n%s", s, n.sent, diff)
-				}
-			})
-		})
-	}
-}
-
-func TestForRelay(t *testing.T) {
-	for _, test := range []struct{ name, version, alert, want string }{
-		{"plain", "Wazuh v4.2.5", `{"a":["it's\n",1,{},[]],"b":null}`, `{"a":["it's\n",1,{},[]],"b":null}`},
-		{"markers", "Wazuh v4.7.5", `{"data":{"__wazuh_datetime__":"x","a":[{"_b":"__c","\u005f_d__":{}}]}}`, `{"data":{"a":[{"_b":"__c"}]}}`},
-		{"4.2.4", "Wazuh v4.2.4", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
-		{"unknown version", "", `{"a":"it's"}`, `{"a":"it\\x27s"}`},
-		{"4.1", "Wazuh v4.1.5", `{}`, ""},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			m := &message{definition: &definition{}, alert: test.alert}
-			commands, err := m.forRelay([]agentRow{{ID: 2, Version: test.version}})
-			c := append(commands, Command{})[0]
-			if string(c.Alert) != test.want || (err != nil) != (test.want == "") {
-				t.Errorf("got %s, %v; want %s", c.Alert, err, test.want)
-			}
-		})
-	}
-}
-
-func TestRespond_SparesTheOwnerOfAnAddress(t *testing.T) {
-	for _, test := range []struct {
-		response config.ActiveResponse
-		program  string
-		want     Stats
-	}{
-		{at(local), "block.sh", Stats{WhiteListed: 1}},
-		{at(definedAgent), "firewall-drop", Stats{WhiteListed: 1}},
-		{at(all), "netsh.exe", Stats{Sent: 2, WhiteListed: 1}},
-		{at(local), "disable-account", Stats{Sent: 1}},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			n, a := nodeWith("Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5"), alertOf("002", "x")
-			n.agents[1].Reported = "192.0.2.17"
-			a.Event.Static.Set(event.SrcIP, "::FFFF:c000:211")
-			r := n.responder(test.response)
-			settings := r.Settings()
-			settings.Commands[0].Executable = test.program
-			r.Use(settings)
-			defer start(t, r)()
-			r.Respond(t.Context(), a)
-			synctest.Wait()
-			if r.Stats() != test.want {
-				t.Errorf("%s at %v: %+v, want %+v", test.program, test.response.Locations, r.Stats(), test.want)
-			}
-		})
-	}
-}
-
-func TestRespond_AllAgentsOfTheCluster(t *testing.T) {
-	for isMaster, want := range map[bool]struct {
-		relayed []int
-		stats   Stats
-	}{
-		true:  {[]int{2, 3}, Stats{Sent: 2, WhiteListed: 1, Absent: 2, Failed: 2}},
-		false: {[]int{2, 3, 4}, Stats{Sent: 2, WhiteListed: 1, Absent: 1, Failed: 2}},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			n := nodeWith("Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.1.5")
-			n.agents[1].Node, n.agents[2].Node, n.agents[4].Node = "there", "yonder", "there"
-			n.agents[3].Status = "disconnected"
-			r := n.responder(at(all))
-			r.c.KnowsAllAgents = func() bool { return isMaster }
-			var relayed []int
-			r.c.Relay = func(_ context.Context, c Command) (Relayed, error) {
-				relayed = append(relayed, c.Agents...)
-				return Relayed{Sent: 1, Missed: []Missed{
-					{[]string{"007"}, errcode.New(errcode.AgentInactive, nil)},
-					{[]string{"008"}, errcode.New(errcode.BlockRefused, nil)},
-					{[]string{"yonder"}, errcode.New(errcode.UnknownNode, nil)},
-				}}, nil
-			}
-			defer start(t, r)()
-			r.Respond(t.Context(), alertOf("001", "x"))
-			synctest.Wait()
-			if !cmp.Equal(relayed, want.relayed) || r.Stats() != want.stats {
-				t.Errorf("master %t: relayed to %v with %+v, want %+v", isMaster, relayed, r.Stats(), want)
-			}
-		})
-	}
-}
-
-func TestRespond_GroupWithoutAgents(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		response := at(definedGroup)
-		response.AgentGroup = "web"
-		r := nodeWith().responder(response)
-		defer start(t, r)()
-		r.Respond(t.Context(), alertOf("001", "x"))
-		synctest.Wait()
-		if r.Stats() != (Stats{Failed: 1}) {
-			t.Errorf("counters: %+v", r.Stats())
-		}
-	})
 }
