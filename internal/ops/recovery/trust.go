@@ -27,7 +27,7 @@ func (a *Archive) TrustChanges(dir string) (text string) {
 	}
 	if gained := addressesExcept(restored, present); gained != "" {
 		text = "These addresses become trusted, which hides their scans and lifts their blocks: " + gained + ". " +
-			"If you had removed any, repeat 'testudo trust remove'.\n"
+			"If you had removed any, repeat 'testudo trust remove ADDRESS'.\n"
 	}
 	if lost := addressesExcept(present, restored); lost != "" {
 		text += "These addresses are no longer trusted, so responses may block them: " + lost + ".\n"
