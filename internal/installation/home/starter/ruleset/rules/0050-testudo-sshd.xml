@@ -303,7 +303,6 @@
     <if_sid>5700</if_sid>
     <match>^Bad packet length </match>
     <description>SSH: a packet has an impossible length.</description>
-    <group>obeys_trust,</group>
   </rule>
 
   <rule id="5750" level="0">
