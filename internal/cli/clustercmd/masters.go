@@ -287,7 +287,8 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 		explanation += "That includes changes which other members still have. " +
 			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown
 	}
-	switch dir, _ := home.Locate(c.Home); {
+	dir, _ := home.Locate(c.Home)
+	switch {
 	case archive == nil:
 		explanation += recovery.TrustGoesBack
 	case s.Master == "": // the home's list may itself come from the backup
