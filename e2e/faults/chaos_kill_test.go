@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/lab/localcluster"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
 	"testudo/internal/testkit/long"
 )
@@ -104,11 +105,21 @@ func (k *killer) wait(t *testing.T, n *localcluster.Node) {
 	e2e.Pause(t, time.Duration(k.Int64N(int64(more))))
 }
 
-// kill kills a node at a random moment, checks the worker's files and restarts the
-// node.
+// awaitTransfer waits until a worker has a package, however long a busy machine takes to start it.
+func awaitTransfer(t *testing.T, worker *localcluster.Node) {
+	t.Helper()
+	hasPackage := func() bool {
+		receiving, _ := transferPhase(worker)
+		return receiving
+	}
+	if !check.Poll(e2e.Patience, 500*time.Microsecond, hasPackage) {
+		t.Fatalf("no transfer begins; the worker's log ends:\n%s", e2e.LogTail(worker, 5))
+	}
+}
+
+// kill kills a node, checks the worker's files and restarts the node.
 func (k *killer) kill(t *testing.T, n, worker *localcluster.Node) {
 	t.Helper()
-	k.wait(t, n)
 	if err := n.Kill(); err != nil {
 		t.Fatalf("%v; its log ends:\n%s", err, e2e.LogTail(n, 5))
 	}
@@ -142,13 +153,14 @@ func TestKill_AtRandomInstants(t *testing.T) {
 		if k.IntN(3) == 0 {
 			n = master
 		}
+		k.wait(t, n)
 		k.kill(t, n, worker)
 		if t.Failed() {
 			t.Fatalf("at kill %d, of %s", i, n.Name)
 		}
 	}
-	for limit := kills + 200; k.receiving == 0 && kills < limit; kills++ { // random kills may miss every transfer, so go on until one is hit
-		k.until, k.left = time.Now().Add(time.Second), 1
+	for limit := kills + 50; k.receiving == 0 && kills < limit; kills++ { // random kills may miss every transfer, so go on until one is hit
+		awaitTransfer(t, worker)
 		k.kill(t, worker, worker)
 	}
 	stop()
