@@ -129,7 +129,8 @@ func fieldLines(op *contract.Operation, field string) (lines []*expectation) {
 		l.Verify = []verification{{Function: function, Args: args}}
 		lines = append(lines, l)
 	}
-	if op.Param("sort") != nil && field != "version" { // skip versions, which sort numerically and not as text
+	// Versions sort as numbers, and a keep-alive may arrive between the sorting and the reading of the rows.
+	if op.Param("sort") != nil && field != "version" && field != "lastKeepAlive" {
 		add(map[string]any{"sort": field}, "sort_response", map[string]any{"key": field})
 		add(map[string]any{"sort": "-" + field}, "sort_response", map[string]any{"key": field, "reverse": true})
 	}
