@@ -65,12 +65,12 @@ func startTarget(t *testing.T, users apitest.Users) *targetCluster {
 	return w
 }
 
-// skips reports whether to leave out the next case. Without TESTUDO_LONG=1, only every nth
+// skips reports whether to leave out the next case. By default, only every nth
 // case runs. All operations share one counter, so with a prime n each operation gets
 // different cases.
 func (w *targetCluster) skips(n int) bool {
 	w.cases++
-	return !long.Enabled() && w.cases%n != 0
+	return !long.AllCases() && w.cases%n != 0
 }
 
 // prepareTarget adds the files that the examples name, and makes the access log as detailed as

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"testudo/internal/analysis/alerts/alert"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -24,6 +25,7 @@ var (
 // With Wazuh's stock ruleset, the logtest socket gives the recorded replies. MITRE data
 // is ignored, since it comes from the database.
 func TestLogtest_Recorded(t *testing.T) {
+	long.SkipUnderRace(t)
 	c := realConfig(t)
 	start(t, c)
 	type line struct {

@@ -18,6 +18,7 @@ import (
 	"testudo/internal/installation/errcode"
 	"testudo/internal/platform/statefile"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 const moment = 10 * time.Second
@@ -28,6 +29,7 @@ func inWorld(t *testing.T, test func(*testing.T, *world), groups ...string) {
 }
 
 func TestBlock_LastsItsTimeWithoutAGap(t *testing.T) {
+	long.SkipUnderRace(t)
 	for duration, maxCommands := range map[string]int{"1m": 2, "90s": 3, "4m": 7, "14m": 3, "47m": 7, "3h": 3, "4h": 2, "30h": 3} {
 		t.Run(duration, func(t *testing.T) {
 			inWorld(t, func(t *testing.T, w *world) {

@@ -180,7 +180,7 @@ func (n *node) slowBy(extra time.Duration) func() {
 func TestOperator_LosesNothing(t *testing.T) {
 	long.Only(t, "simulates a whole cluster for each of the operator's sequences")
 	for _, kind := range failures {
-		for _, size := range long.Pick([]int{3}, []int{2, 3, 5}) {
+		for _, size := range long.PickCases([]int{3}, []int{2, 3, 5}) {
 			if !kind.exclusive || kind.losesState && size == 2 {
 				continue
 			}

@@ -78,7 +78,7 @@ func TestTurnAway_OldAgentSeesTheEnd(t *testing.T) {
 	c.expectClosed()
 	c.send("1:a:late")
 	next(t, n.events)
-	if long.Enabled() { // the agent never closes, like one whose machine has vanished
+	if long.AllCases() { // the agent never closes, like one whose machine has vanished
 		check.Within(t, 2*deadPatience, func() string {
 			if _, leaving := n.l.Count(); leaving > 0 {
 				return "the dead connection holds up the drain"

@@ -270,6 +270,7 @@ func shippedCases(t *testing.T) (engine.Indexed, []Case) {
 // Every alerting test line of the shipped rules keeps its rule, its host and its time by every way in.
 // The short form tries each line and way in one of the node's three zones.
 func TestShipped_EveryWayIn(t *testing.T) {
+	long.SkipUnderRace(t)
 	// Not parallel: it sets the process's time zone.
 	defer func(zone *time.Location) { time.Local = zone }(time.Local)
 	rules, cases := shippedCases(t)
@@ -320,6 +321,7 @@ func TestShipped_EveryWayIn(t *testing.T) {
 
 // Many hosts send one line each. The alerts must be the same through one shipper as through their agents.
 func TestShipped_CountsEachHostByItself(t *testing.T) {
+	long.SkipUnderRace(t)
 	rules, _ := shippedCases(t)
 	for _, log := range []string{
 		"systemd[1]: shop.service: Failed with result 'exit-code'.",

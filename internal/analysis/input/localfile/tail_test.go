@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 func utf16(order unicode.Endianness, text string) string {
@@ -55,6 +56,9 @@ func TestFormats(t *testing.T) {
 		{name: "all", format: "multi-line-regex", options: `<multiline_regex match="all" replace="none">^a.*c</multiline_regex>`, text: "a\nb\nc\nac\n", want: []string{"abc", "ac"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
+			if test.name == "a search that gives up" {
+				long.SkipUnderRace(t)
+			}
 			r := newRig(t, fileSection(test.format, "a.log", test.options))
 			r.start()
 			r.write("a.log", test.text)

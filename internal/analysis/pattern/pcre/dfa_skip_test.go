@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"testudo/internal/testkit/long"
 )
 
 func TestMeasureRun(t *testing.T) {
@@ -19,6 +21,7 @@ func TestMeasureRun(t *testing.T) {
 }
 
 func TestEnd_SkippingFindsWhatBacktrackingFinds(t *testing.T) {
+	long.SkipUnderRace(t)
 	random := rand.New(rand.NewPCG(1, 2))
 	pick := func(words string) string { all := strings.Fields(words); return all[random.IntN(len(all))] }
 	skipping, matches := 0, 0

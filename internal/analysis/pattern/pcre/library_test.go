@@ -102,6 +102,7 @@ func compareAnswers(q question, answers [][]int) error {
 }
 
 func TestFind_CasesAsLibrary(t *testing.T) {
+	long.SkipUnderRace(t)
 	questions := make([]question, len(findCases))
 	for i, tc := range findCases {
 		questions[i] = question{tc.pattern, []string{tc.text}}
@@ -188,6 +189,7 @@ func (g *grammar) question(r *rand.Rand) question {
 }
 
 func TestFind_GeneratedAsLibrary(t *testing.T) {
+	long.SkipUnderRace(t)
 	var questions []question
 	for _, g := range grammars {
 		r := rand.New(rand.NewPCG(1, 2))

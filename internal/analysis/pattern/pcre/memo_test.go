@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"testudo/internal/testkit/long"
 )
 
 // fillerCases lists patterns, each with a text and the last group of the match as libpcre2
@@ -37,6 +39,7 @@ func fill(text, filler string) string {
 }
 
 func TestFind_WithFiller(t *testing.T) {
+	long.SkipUnderRace(t)
 	for _, test := range fillerCases {
 		r, err := Compile(test.pattern)
 		if err != nil {
@@ -68,6 +71,7 @@ func BenchmarkFiller(b *testing.B) {
 }
 
 func TestEnd_GivesUp(t *testing.T) {
+	long.SkipUnderRace(t)
 	for limit, test := range map[string]struct{ pattern, text string }{
 		"steps":             {`(a+)+\1(?<!a)`, strings.Repeat("a", 100)},
 		"endless recursion": {`(?R)a`, "a"},

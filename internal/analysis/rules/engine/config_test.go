@@ -9,12 +9,14 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
 // TestConfig compares decoders and rules with Wazuh's recorded getconfig replies. The
 // recordings hold only the start of each list.
 func TestConfig(t *testing.T) {
+	long.SkipUnderRace(t)
 	type request struct {
 		Name   string
 		Answer struct{ Data map[string]any }

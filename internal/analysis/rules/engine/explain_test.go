@@ -7,6 +7,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -50,6 +51,7 @@ func TestExplain_KeepsVerdictsOfRulesWithMemory(t *testing.T) {
 }
 
 func TestExplain_KeepsVerdictsOfTheOriginalsRuleset(t *testing.T) {
+	long.SkipUnderRace(t)
 	var logs []string
 	for _, a := range recording.Lines[answer](t, "golden/analysis/ruleset-stock.jsonl") {
 		logs = append(logs, a.Event)

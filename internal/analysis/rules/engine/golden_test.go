@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -198,6 +199,7 @@ func TestProcess_CustomRulesets(t *testing.T) {
 }
 
 func TestProcess_RandomRulesets(t *testing.T) {
+	long.SkipUnderRace(t)
 	const rulesFile, decodersFile = "etc/rules/10-test.xml", "etc/decoders/10-test.xml"
 	files := readCustom(t, "golden/analysis/custom/tree.json").Files
 	type random struct {
@@ -245,6 +247,7 @@ var shippedSettings = ruleset.Settings{
 }
 
 func TestProcess_ShippedRuleset(t *testing.T) {
+	long.SkipUnderRace(t)
 	rules := load(t, shippedFiles(t), shippedSettings)
 	if rules.Rules.Nodes != 6774 { // a new installation has one more node: its example rule
 		t.Errorf("the tree has %d nodes", rules.Rules.Nodes)
@@ -262,6 +265,7 @@ func windowsFiles(t testing.TB) map[string]string {
 }
 
 func TestProcess_ShippedWindowsRules(t *testing.T) {
+	long.SkipUnderRace(t)
 	replay(t, load(t, windowsFiles(t), shippedSettings), recording.Lines[answer](t, "golden/analysis/ruleset-win.jsonl"))
 }
 
@@ -288,6 +292,7 @@ func replay(t *testing.T, rules *ruleset.Ruleset, answers []answer) {
 // TestProcess_IndexAgreesWithPlainWalk checks that verdicts are the same with and
 // without the indexes.
 func TestProcess_IndexAgreesWithPlainWalk(t *testing.T) {
+	long.SkipUnderRace(t)
 	rules := load(t, shippedFiles(t), shippedSettings)
 	indexed, plain := session(t, rules), session(t, rules)
 	plain.noIndex = true

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/lab/eventmix"
+	"testudo/internal/testkit/long"
 )
 
 // customRuleKinds holds templates of typical custom rules, each with a log that it
@@ -94,6 +95,7 @@ func firedID(t testing.TB, w *Worker, e *event.Event, message string, at time.Ti
 }
 
 func TestIndex_OwnRulesAgreeWithPlainWalk(t *testing.T) {
+	long.SkipUnderRace(t)
 	files, messages := withCustomRules(t, 1000)
 	rules := load(t, files, shippedSettings)
 	indexed, plain, onDemand := session(t, rules), session(t, rules), session(t, rules)

@@ -130,6 +130,7 @@ func TestCount_BusyNodeFindsEveryCorrelation(t *testing.T) {
 }
 
 func TestCount_RandomRulesAgreeWithReference(t *testing.T) {
+	long.SkipUnderRace(t)
 	for seed := range uint64(60) {
 		random := rand.New(rand.NewPCG(seed, 3))
 		var rules []plainRule

@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/testkit/long"
 )
 
 // sigmaInputs has the rules a, b and c. Each matches the JSON events whose "k" contains its name.
@@ -131,6 +132,7 @@ func newSigmaEngine(t *testing.T, rules *ruleset.Ruleset, o Options) *Engine {
 // A correlation gives the same alerts if the rules are reloaded or the node restarts before each
 // event, and if each event comes from another node.
 func TestSigma_Correlations(t *testing.T) {
+	long.SkipUnderRace(t)
 	for _, c := range correlationCases {
 		rules := sigmaRuleset(t, c.correlations...)
 		compare := func(how, got string) {

@@ -20,9 +20,16 @@ import (
 	"testudo/internal/testkit/recording"
 )
 
-// shipped creates a new installation and returns Testudo's own ruleset from it, both as
-// files and compiled.
+// shipped is installShipped for a test that sends its events from one goroutine.
 func shipped(t testing.TB) (*workspace.Workspace, *ruleset.Ruleset) {
+	t.Helper()
+	long.SkipUnderRace(t)
+	return installShipped(t)
+}
+
+// installShipped creates a new installation and returns Testudo's own ruleset from it, both as
+// files and compiled.
+func installShipped(t testing.TB) (*workspace.Workspace, *ruleset.Ruleset) {
 	t.Helper()
 	dir := t.TempDir()
 	if _, err := home.Init(dir, home.Spec{Role: "master", Name: "m"}, false); err != nil {
@@ -46,6 +53,7 @@ func shipped(t testing.TB) (*workspace.Workspace, *ruleset.Ruleset) {
 // test if the ruleset isn't available.
 func original(t *testing.T) *ruleset.Ruleset {
 	t.Helper()
+	long.SkipUnderRace(t)
 	from, dir := recording.Path(t, "data/ruleset"), t.TempDir()
 	for _, link := range []string{"ruleset", "etc"} {
 		if err := os.Symlink(from, filepath.Join(dir, link)); err != nil {
@@ -78,7 +86,7 @@ func runCases(t *testing.T, rules *ruleset.Ruleset, files []string) []ruletest.R
 }
 
 func TestShipped_EveryRuleHasAPassingCase(t *testing.T) {
-	w, rules := shipped(t)
+	w, rules := installShipped(t) // the cases run concurrently
 	results := runCases(t, rules, w.Tests)
 	w.Source.Dialect = ruleset.Settings{Release: wazuhversion.NewCurrent(wazuhversion.Newest)}.Dialect()
 	later, problems, err := w.Source.Compile()
@@ -146,7 +154,7 @@ func TestShipped_IDsMeanTheSameAsInTheOriginal(t *testing.T) {
 			delete(listed, name)
 		}
 	}
-	if !long.Enabled() {
+	if !long.AllCases() {
 		return // the sample lacks most of the listed cases
 	}
 	for name := range listed {

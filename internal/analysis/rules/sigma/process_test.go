@@ -8,11 +8,13 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 const markRule = "{title: mark, name: mark, logsource: {" + process + "}, detection: {s: {CommandLine|contains: mark}, condition: s}}\n"
 
 func TestSilenceCoversImpliedProcesses(t *testing.T) {
+	long.SkipUnderRace(t)
 	w := workerWith(t, markRule+"---\n{title: f, filter: {rules: [mark], s: {Image: [/usr/bin/dash, /known]}, condition: s}}\n")
 	for message, want := range map[string][]string{
 		execve("yes", "/usr/bin/dash", "sh", "-c", "a mark"):                 nil,
@@ -27,6 +29,7 @@ func TestSilenceCoversImpliedProcesses(t *testing.T) {
 }
 
 func TestImpliedProcessesAreBounded(t *testing.T) {
+	long.SkipUnderRace(t)
 	w := workerWith(t, markRule)
 	for command, givesUp := range map[string]bool{
 		strings.Repeat("a;", 900):                                                false,

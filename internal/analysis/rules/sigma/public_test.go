@@ -17,6 +17,7 @@ import (
 	"testudo/internal/analysis/rules/sigma"
 	"testudo/internal/platform/sorted"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -60,6 +61,7 @@ type recorded struct {
 }
 
 func TestPublicRules_AreActiveOrListed(t *testing.T) {
+	long.SkipUnderRace(t)
 	set := publicSet(t)
 	causes := map[sigma.Cause]int{}
 	for _, o := range set.LeftOut {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/home"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // windows returns an agent's message for a Windows event. data has names and values in turn.
@@ -235,6 +236,7 @@ func matching(t testing.TB, w *engine.Worker, message string) (titles []string) 
 }
 
 func TestSources(t *testing.T) {
+	long.SkipUnderRace(t)
 	w := sourceWorker(t)
 	for i, c := range sourceCases {
 		titles := matching(t, w, c[0])

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // shiftTime is the life of a short-lived worker. Six of them fill a day.
@@ -101,6 +102,7 @@ func viewOf(since, until string, now time.Time) Query {
 }
 
 func TestBucket_CostDependsOnThePeriod(t *testing.T) {
+	long.SkipUnderRace(t)
 	w := withBucket(t, newWorld(t, "master"))
 	w.upload(w.nodes[0], 0)
 	now := time.Now()

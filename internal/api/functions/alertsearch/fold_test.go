@@ -12,6 +12,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 	"testudo/internal/installation/agent"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // happening is an alert for the tests of rows. Its time counts from a fixed hour of two days ago.
@@ -273,6 +274,7 @@ func TestFold_OneRuleIsOneRow(t *testing.T) {
 }
 
 func TestFold_LimitsSpareHighAlerts(t *testing.T) {
+	long.SkipUnderRace(t)
 	w := newInboxWorld(t, "a")
 	list := []happening{{minute: -900, rule: 20, level: 12, host: 9001}, {minute: -900, rule: 21, level: 12, host: 9002}}
 	for host := 1; host <= maxFoldedGroups+10; host++ {

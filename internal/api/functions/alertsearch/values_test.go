@@ -17,6 +17,7 @@ import (
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/result"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/storetest"
 )
 
@@ -115,6 +116,7 @@ func packAlerts(t *testing.T, lines string) []byte {
 }
 
 func TestValues_AgreeWithReadingEveryAlert(t *testing.T) {
+	long.SkipUnderRace(t)
 	for i, archives := range []bool{false, true} {
 		start := time.Date(2026, 5, 14, 10, 0, 0, 0, time.UTC)
 		lines := randomAlerts(uint64(i), start, 80)
@@ -127,6 +129,7 @@ func TestValues_AgreeWithReadingEveryAlert(t *testing.T) {
 }
 
 func TestValues_IndexAndBucketOfThePreviousRelease(t *testing.T) {
+	long.SkipUnderRace(t)
 	packed, index := readOld(t, "ossec-alerts-14.json.gz"), readOld(t, "20260514-0.gz.index")
 	sources := indexedSources(t, false, packed, index)
 	sources["the old index"] = worldWith(t, false, packed, index).ask

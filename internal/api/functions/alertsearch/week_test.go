@@ -14,9 +14,7 @@ import (
 )
 
 func TestFold_MadeUpWeek(t *testing.T) {
-	if testing.Short() {
-		t.Skip("analyses a week of events, which is slow under the race detector")
-	}
+	long.SkipUnderRace(t)
 	for seed := range long.Pick(1, 4) {
 		made, err := madeup.New(madeup.Options{Hosts: 200, Seed: uint64(seed + 1), End: time.Now()})
 		check.Must(t, err)

@@ -78,7 +78,7 @@ func TestTimeout_GrowsUntilElectionsSettle(t *testing.T) {
 		n, lease := c.master()
 		time.Sleep(5 * period)
 		check.Must(t, lease.Err())
-		if long.Pick(true, false) {
+		if !long.AllCases() {
 			return // minutes of heartbeats take too long
 		}
 		stalling.Store(false)

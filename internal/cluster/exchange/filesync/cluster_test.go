@@ -32,7 +32,7 @@ const inStep = 30 * time.Second
 func run(t *testing.T, test func(t *testing.T, c *clustertest.Cluster)) {
 	t.Parallel()
 	// A sample uses one of the protocols, which the length of the test's name selects.
-	for _, plain := range long.Pick([]bool{len(t.Name())%2 == 1}, []bool{false, true}) {
+	for _, plain := range long.PickCases([]bool{len(t.Name())%2 == 1}, []bool{false, true}) {
 		name := map[bool]string{false: "extended", true: "plain"}[plain]
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
