@@ -147,7 +147,7 @@ func (s *soak) start() {
 	hook := httptest.NewServer(http.HandlerFunc(s.receivePost))
 	t.Cleanup(hook.Close)
 	vault := t.TempDir()
-	s.judge = planTruth(t, "elected proxied bucket")
+	s.judge = planTruth(t, "elected proxied bucket ruleset")
 	s.judge.excused = []string{"alerts-lost:integration soak"} // a kill can cost one post; auditCopies counts them
 	s.fleet = s.judge.fleet
 	s.survivor, s.syslogPorts, s.posts = s.fleet.Nodes()[1], map[*localcluster.Node]int{}, map[storedAlert]int{}

@@ -112,6 +112,9 @@ func planTruth(t *testing.T, shape string) *truth {
 	o := localcluster.Options{Workers: 2, Join: true, API: true, ClusterJSON: truthIntervals, Publish: w.addMachine, BeforeJoin: w.prepare}
 	w.dir = shortdir.New(t)
 	o.Dir, o.Keep, o.Ruleset = w.dir, true, truthRuleset
+	if strings.Contains(shape, "ruleset") {
+		o.Ruleset = e2e.WholeRuleset
+	}
 	if w.isElected {
 		o.Workers, o.Masters = 3, 3
 	}
