@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/api/functions/inbox"
+	"testudo/internal/platform/sorted"
 )
 
 // This file is the asking node's part of a search for the inbox's rows (docs/internals/inbox.md#rows).
@@ -48,7 +49,7 @@ type Folded struct {
 }
 
 // searchFolded is like searchInbox for a query with Fold. Each of its steps is a job on the nodes, so
-// a repeated query goes on where it has stopped.
+// a repeated query resumes an unfinished step.
 func (c *Cluster) searchFolded(ctx context.Context, who User, q Query, view inboxView) *Result {
 	plan := incidentSearch{cluster: c, who: who, query: q, version: view.Version}
 	if !plan.run(ctx) {
@@ -71,7 +72,7 @@ func (c *Cluster) searchFolded(ctx context.Context, who User, q Query, view inbo
 	if !found.Done {
 		return found
 	}
-	found.Notes = slices.Concat(found.Notes, plan.notes)
+	found.Notes = slices.Concat(found.Notes, plan.notes, plan.noteOnUntraced(groups))
 	if found.MoreGroups {
 		found.Gaps = append(slices.Clip(found.Gaps), Gap{Node: wholeCluster, Partial: true, Reason: tooManyGroups})
 	}
@@ -95,7 +96,7 @@ type incidentSearch struct {
 	query   Query
 	version inbox.Version
 
-	nodes     []Node
+	nodes     []Node    // those that have answered each step with traces
 	hasStores bool      // a bucket or an indexer has alerts too
 	oldest    time.Time // of the nodes' files
 	isPruned  bool
@@ -153,7 +154,9 @@ func (s *incidentSearch) ask(ctx context.Context, r *request) (all traces, isDon
 		if p.err != nil {
 			continue
 		}
-		answered = append(answered, p.node)
+		if !p.Done || p.Traces != nil { // Testudo 0.4 sends none
+			answered = append(answered, p.node)
+		}
 		isDone = isDone && p.Done
 		s.progress = min(s.progress, p.Progress)
 		s.took = max(s.took, before+p.Took)
@@ -168,6 +171,25 @@ func (s *incidentSearch) ask(ctx context.Context, r *request) (all traces, isDon
 	}
 	s.nodes = answered // don't wait for a silent node again
 	return all, isDone
+}
+
+// noteOnUntraced returns a note if some groups are from where the search for incidents couldn't look: the
+// indexer, the bucket, or a node that has sent no traces.
+func (s *incidentSearch) noteOnUntraced(groups []Group) []string {
+	untraced := map[string]bool{}
+	for i := range groups {
+		g := &groups[i]
+		isTraced := slices.ContainsFunc(s.nodes, func(n Node) bool { return n.Name == g.Latest.Node })
+		isStored := g.Latest.Position.Run != 0 || g.Latest.Position.Document != ""
+		if !isTraced || isStored && g.Level >= High && g.Cut == 0 {
+			untraced[g.Latest.Node] = true
+		}
+	}
+	if len(untraced) == 0 {
+		return nil
+	}
+	return []string{"Incidents may lack alerts of " + listOf(sorted.Keys(untraced)) + ", which are then in the rows of their rules. " +
+		"Only a running node of this release can link its alerts, and only those in its files."}
 }
 
 // start returns the start of a query that has none. A bucket or an indexer may hold years, which would

@@ -247,6 +247,28 @@ func TestFold_UserOfSomeAgents(t *testing.T) {
 	}
 }
 
+func TestFold_SaysThatTheBucketLinksNothing(t *testing.T) {
+	w := withBucket(t, newInboxWorld(t, "a", "b"))
+	for i, n := range w.nodes {
+		n.raise(daysAgo(0), testAlert{name: n.Name, level: High, agent: agent.ID(1 + i)})
+		w.upload(n, 0)
+	}
+	hasNote := func() bool {
+		found := w.ask(admin, Query{State: inbox.Open, Level: Medium, Fold: &Fold{Rows: 10}})
+		if found.Folded.Alerts != 2 {
+			t.Errorf("%d alerts; gaps %v", found.Folded.Alerts, found.Gaps)
+		}
+		return strings.Contains(strings.Join(found.Notes, " "), "Incidents may lack alerts of b,")
+	}
+	if hasNote() {
+		t.Error("a running node has the note")
+	}
+	w.stop(w.nodes[1])
+	if !hasNote() {
+		t.Error("a stopped node lacks the note")
+	}
+}
+
 func TestFold_OneRuleIsOneRow(t *testing.T) {
 	w := newInboxWorld(t, "a")
 	modified := func(host int, path string) happening {
@@ -333,6 +355,7 @@ func TestTitleOf(t *testing.T) {
 	for want, texts := range map[string][]string{
 		"User ann (and bob) was created.":            {"User ann was created.", "User bob was created."},
 		"Attack from 192.0.2.1 (and 2 others).":      {"Attack from 192.0.2.1.", "Attack from 192.0.2.2.", "Attack from 192.0.2.3."},
+		"From a (and b), a scan.":                    {"From a, a scan.", "From b, a scan."},
 		"a is down · b has no disk":                  {"a is down", "b has no disk"},
 		"User ann was created. (Others may differ.)": {"User ann was created.", ""},
 		"User ann (and others) was created.":         {"User ann was created.", "User bob was created.", ""},

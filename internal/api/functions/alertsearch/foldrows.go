@@ -104,7 +104,7 @@ type piece struct {
 
 func (p *piece) hostName() string { return cmp.Or(p.Latest.AgentName, p.Host, p.Agent.String()) }
 
-// pieceOf copies a group, which other requests may share.
+// pieceOf returns a piece with a copy of g, because other requests may share g.
 func pieceOf(g *Group) *piece {
 	p := &piece{Group: *g, listed: g.Count}
 	if p.Content == nil { // it is from the indexer or from Testudo 0.4
@@ -163,7 +163,7 @@ func newFolder(pieces []*piece) *folder {
 	return f
 }
 
-// isRoutine reports whether a piece is of a kind that the list has everywhere.
+// isRoutine reports whether a piece's rule fires on many hosts, or is below High and in a family such as guessing.
 func (f *folder) isRoutine(p *piece) bool {
 	return f.hosts[p.Rule] > fewHosts || p.Level < High && p.Content.Topic != otherTopic
 }
@@ -232,7 +232,7 @@ func markWholeGroups(rows []InboxRow) {
 // suspiciousLevel is the level from which a login on a few hosts comes before high rules that fire everywhere.
 const suspiciousLevel = 10
 
-// minRepeats is the number of like incidents from which they become one row of their rule.
+// minRepeats is the number of incidents with the same soleRule from which they become one row of that rule.
 const minRepeats = 3
 
 // incidentsIn returns the pieces of each incident, and the other pieces.
@@ -259,25 +259,25 @@ func (f *folder) incidentsIn(pieces []*piece, cuts []cut) (incidents [][]*piece,
 // confirmed returns the pieces that the cuts give to each incident, and the other pieces. A host that only
 // a low alert links joins if something there stands out, so that a login doesn't pull in its patch day.
 func (f *folder) confirmed(pieces []*piece, cuts []cut) (byIncident map[int][]*piece, rest []*piece) {
-	type stage struct {
+	type scene struct {
 		incident int
 		host     hostKey
 	}
 	isCut := func(p *piece) bool { return 1 <= p.Cut && int(p.Cut) <= len(cuts) }
-	stageOf := func(p *piece) stage { return stage{cuts[p.Cut-1].Incident, p.key().host()} }
-	isConfirmed := map[stage]bool{}
+	sceneOf := func(p *piece) scene { return scene{cuts[p.Cut-1].Incident, p.key().host()} }
+	isConfirmed := map[scene]bool{}
 	for _, p := range pieces {
 		if isCut(p) && (!cuts[p.Cut-1].isTentative || f.standsOut(p)) {
-			isConfirmed[stageOf(p)] = true
+			isConfirmed[sceneOf(p)] = true
 		}
 	}
 	byIncident = map[int][]*piece{}
 	for _, p := range pieces {
-		if !isCut(p) || !isConfirmed[stageOf(p)] {
+		if !isCut(p) || !isConfirmed[sceneOf(p)] {
 			rest = append(rest, p)
 			continue
 		}
-		number := stageOf(p).incident
+		number := sceneOf(p).incident
 		byIncident[number] = append(byIncident[number], p)
 	}
 	return byIncident, rest
@@ -306,42 +306,55 @@ func rulesOf(pieces []*piece) (rules []int) {
 	return slices.Compact(rules)
 }
 
-// newRow returns a row with what follows from its pieces, which are in the order of its steps.
+// newRow sums up some pieces, each of which becomes a step. The caller sets Key and Title.
 func (f *folder) newRow(kind RowKind, pieces []*piece) InboxRow {
 	r := InboxRow{Kind: kind, pieces: pieces, Rules: rulesOf(pieces), First: pieces[0].First, Lead: pieces[0].Latest}
 	alerts := map[string]int{}
-	var parties content
 	for _, p := range pieces {
 		p.title = f.titleOf(p)
 		r.Steps = append(r.Steps, Step{p.Rule, p.Agent, p.hostName(), p.Level, p.title, p.listed, p.First, p.Last, p.Latest})
 		r.Level = max(r.Level, p.Level)
 		r.Count += p.listed
-		r.First = slices.MinFunc([]time.Time{r.First, p.First}, time.Time.Compare)
-		r.Last = slices.MaxFunc([]time.Time{r.Last, p.Last}, time.Time.Compare)
+		if p.First.Before(r.First) {
+			r.First = p.First
+		}
+		if p.Last.After(r.Last) {
+			r.Last = p.Last
+		}
 		if alerts[p.hostName()] == 0 {
 			r.Hosts = append(r.Hosts, p.hostName())
 		}
 		alerts[p.hostName()] += p.listed
+	}
+	if kind != IncidentRow {
+		slices.SortStableFunc(r.Hosts, func(a, b string) int { return alerts[b] - alerts[a] })
+	}
+	r.setParties()
+	return r
+}
+
+// setParties sets the addresses and accounts of the high alerts. An incident also gets the accounts of its other
+// steps, except those that bots have tried.
+func (r *InboxRow) setParties() {
+	var all content
+	for _, p := range r.pieces {
 		if p.Level >= High {
-			parties.addParties(p.Content.Parties)
+			all.addParties(p.Content.Parties)
 		}
 	}
-	for _, p := range pieces {
-		if kind == IncidentRow && !p.Content.Topic.isNoise() { // bots on the same host name other parties
-			parties.addParties(slices.DeleteFunc(slices.Clone(p.Content.Parties), func(p party) bool { return !p.IsAccount }))
+	isAddress := func(p party) bool { return !p.IsAccount }
+	for _, p := range r.pieces {
+		if r.Kind == IncidentRow && !p.Content.Topic.isNoise() {
+			all.addParties(slices.DeleteFunc(slices.Clone(p.Content.Parties), isAddress))
 		}
 	}
-	for _, p := range parties.Parties {
+	for _, p := range all.Parties {
 		if p.IsAccount {
 			r.Accounts = append(r.Accounts, p.Name)
 		} else {
 			r.Addresses = append(r.Addresses, p.Name)
 		}
 	}
-	if kind != IncidentRow {
-		slices.SortStableFunc(r.Hosts, func(a, b string) int { return alerts[b] - alerts[a] })
-	}
-	return r
 }
 
 func (f *folder) incidentRow(steps []*piece) InboxRow {
@@ -349,14 +362,24 @@ func (f *folder) incidentRow(steps []*piece) InboxRow {
 		return cmp.Or(a.First.Compare(b.First), a.Level-b.Level)
 	})
 	r := f.newRow(IncidentRow, steps)
-	merit := func(p *piece) int {
-		return when(p.Level >= High, 8) + when(f.hosts[p.Rule] <= fewHosts, 2) + when(p.Content.IsLogin, 4) + when(p.Content.IsAttack, 1)
-	}
-	lead := slices.MaxFunc(steps, func(a, b *piece) int { return merit(a) - merit(b) })
+	lead := slices.MaxFunc(steps, func(a, b *piece) int { return f.merit(a) - f.merit(b) })
 	r.Lead = lead.Latest
 	r.Title = headline(steps, lead)
 	r.Key = fmt.Sprintf("incident-%08x", crc32.ChecksumIEEE(fmt.Append(nil, lead.key().inInbox(), lead.First.UnixMilli())))
 	return r
+}
+
+// merit says how well a step names its incident.
+func (f *folder) merit(p *piece) int {
+	return inOrder(p.Level >= High, p.Content.IsLogin, f.hosts[p.Rule] <= fewHosts, p.Content.IsAttack)
+}
+
+// inOrder returns a score in which each condition outweighs all later ones together.
+func inOrder(conditions ...bool) (score int) {
+	for _, holds := range conditions {
+		score = 2*score + when(holds, 1)
+	}
+	return score
 }
 
 // ruleRows returns a row for each rule, or for each topic that has several rules.
@@ -405,22 +428,28 @@ func topicIn(pieces []*piece) topic {
 // sort puts the incidents with the most signs of an attack first, then the other high rows, and then the
 // rows that stand out.
 func (f *folder) sort(rows []InboxRow) {
-	scores := map[string]int{}
+	type score struct{ gravity, urgency int }
+	scores := map[string]score{}
 	for i := range rows {
 		r := &rows[i]
-		isRoutine := !slices.ContainsFunc(r.pieces, func(p *piece) bool { return !f.isRoutine(p) })
-		isNoise := r.Kind != IncidentRow && topicIn(r.pieces).isNoise()
-		isOddLogin := !isRoutine && r.Level >= suspiciousLevel && r.pieces[0].Content.IsLogin
-		isUrgent := r.IsHigh() || isOddLogin
-		score := min(r.Level, 31) + when(!isNoise, 1<<5) + when(len(r.Outlier) > 0, 1<<6) + when(!isRoutine, 1<<7) + when(isUrgent, 1<<8)
+		s := score{urgency: f.urgency(r)}
 		if r.Kind == IncidentRow {
-			score += (1 + f.gravity(r)) << 9
+			s.gravity = f.gravity(r) // never 0, because an incident has a high alert
 		}
-		scores[r.Key] = score
+		scores[r.Key] = s
 	}
 	slices.SortFunc(rows, func(a, b InboxRow) int {
-		return cmp.Or(scores[b.Key]-scores[a.Key], b.Last.Compare(a.Last), cmp.Compare(a.Key, b.Key))
+		x, y := scores[a.Key], scores[b.Key]
+		return cmp.Or(y.gravity-x.gravity, y.urgency-x.urgency, b.Level-a.Level, b.Last.Compare(a.Last), cmp.Compare(a.Key, b.Key))
 	})
+}
+
+// urgency ranks the rows that aren't incidents, and incidents of the same gravity.
+func (f *folder) urgency(r *InboxRow) int {
+	isUnusual := slices.ContainsFunc(r.pieces, func(p *piece) bool { return !f.isRoutine(p) })
+	isNoise := r.Kind != IncidentRow && topicIn(r.pieces).isNoise()
+	isOddLogin := isUnusual && r.Level >= suspiciousLevel && r.pieces[0].Content.IsLogin
+	return inOrder(r.IsHigh() || isOddLogin, isUnusual, len(r.Outlier) > 0, !isNoise)
 }
 
 // gravity weighs the different rules of an incident. Routine ones add little, and those that fire nowhere else add more.

@@ -87,7 +87,7 @@ func (f *folder) titleOf(pieces ...*piece) string {
 		unread += p.unread()
 	}
 	texts := sorted.Keys(alerts)
-	if len(pieces) == 1 { // one host has no outliers that would show such a value
+	if len(pieces) == 1 { // one host has no outliers, so only its title can show /etc/passwd
 		slices.SortStableFunc(texts, sensitiveFirst)
 	}
 	slices.SortStableFunc(texts, func(a, b string) int { return alerts[b] - alerts[a] })
@@ -113,6 +113,10 @@ func (f *folder) titleOf(pieces ...*piece) string {
 		others = "others"
 	case unread > 0:
 		others = "at least " + others
+	}
+	first, hasComma := strings.CutSuffix(first, ",")
+	if hasComma {
+		return w.start + first + " (and " + strings.TrimSuffix(others, ",") + ")," + w.end
 	}
 	return w.start + first + " (and " + others + ")" + w.end
 }

@@ -40,10 +40,10 @@ func (k groupKey) host() hostKey { return hostKey{k.Agent, k.Host} }
 
 func (h hostKey) allRules() groupKey { return groupKey{Agent: h.agent, Host: h.name} }
 
-// cut selects the alerts of a host in a period, which belong to an incident. A ticket can describe
-// such a part of a group, and also the rest. Where cuts overlap, the first one counts.
+// cut gives the alerts of one host in one period to an incident. It is a period because a ticket can
+// describe that, and also the rest of a group. Where cuts overlap, the first one counts.
 type cut struct {
-	Group    groupKey `json:"group"` // its Rule is 0 for all rules
+	Group    groupKey `json:"group"` // its Rule is 0
 	When     period   `json:"when"`
 	Incident int      `json:"incident"`
 
@@ -51,10 +51,8 @@ type cut struct {
 	isTentative bool
 }
 
-// concerns reports whether c applies to a rule on its host.
-func (c *cut) concerns(rule int32) bool {
-	return (c.Group.Rule == 0 || c.Group.Rule == rule) && !isHealthRule(int(rule)) && !isFirstScanRule(int(rule))
-}
+// mayJoinIncident reports whether cuts apply to the alerts of a rule.
+func mayJoinIncident(rule int32) bool { return !isHealthRule(int(rule)) && !isFirstScanRule(int(rule)) }
 
 // cutIndex holds the cuts of each host, in their order. Group.Cut has each one's number.
 type cutIndex map[hostKey][]cut
@@ -70,25 +68,25 @@ func indexCuts(cuts []cut) cutIndex {
 
 // find returns the number of the cut that holds an alert, or 0.
 func (x cutIndex) find(key groupKey, ms int64) int32 {
-	if len(x) == 0 {
+	if len(x) == 0 || !mayJoinIncident(key.Rule) {
 		return 0
 	}
 	cuts := x[key.host()]
 	for i := range cuts {
-		if c := &cuts[i]; c.When.First <= ms && ms <= c.When.Last && c.concerns(key.Rule) {
+		if c := &cuts[i]; c.When.First <= ms && ms <= c.When.Last {
 			return c.Group.Cut
 		}
 	}
 	return 0
 }
 
-// exclude removes the periods that other cuts have taken from the spans of a part of a group.
+// exclude removes the periods of earlier cuts from a piece's spans, so that closing the piece leaves their alerts open.
 func (x cutIndex) exclude(key groupKey, seen *Seen) {
 	for _, c := range x[key.host()] {
 		if c.Group.Cut == key.Cut {
 			return
 		}
-		if c.concerns(key.Rule) {
+		if mayJoinIncident(key.Rule) {
 			seen.leaveOutOf(func(string) bool { return true }, c.When)
 		}
 	}
@@ -104,7 +102,7 @@ type burst struct {
 	parties map[party]period // when the high alerts name each
 
 	links  []trace // alerts with one of its rare parties, clipped to linkTime
-	parent *burst  // in the same incident; nil for one of its bursts
+	parent *burst  // another burst of the same incident; nil for the root, which stands for all
 }
 
 func (b *burst) root() *burst {
@@ -114,8 +112,8 @@ func (b *burst) root() *burst {
 	return b
 }
 
-// burstsOf returns the bursts in the traces of high alerts, those with the most rules and then the newest
-// first. It leaves out the alerts of a rule while that is widespread.
+// burstsOf returns the bursts in the traces of high alerts. Those with the most rules come first, and then the
+// newest. It skips an alert if its rule is widespread at that time.
 func burstsOf(high []trace) (bursts []*burst) {
 	slices.SortFunc(high, compareTraces)
 	byRule := map[int32][]trace{}

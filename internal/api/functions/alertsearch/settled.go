@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// This file finds the open alerts that need nobody (docs/reference/inbox.md#what-needs-no-action).
+// This file finds the open alerts that need no action (docs/reference/inbox.md#what-needs-no-action).
 
 // Settled counts the open alerts that the rows leave out, because they need no action.
 type Settled struct {
@@ -45,11 +45,10 @@ type healthEvent struct {
 // every answer names an outage.
 var pastConditions = []string{"new-master", "cluster-outage"}
 
-// maxHealthSkew is how far the clock of the master that ends a problem may be behind that of the master
-// that has announced it.
+// maxHealthSkew is the tolerated difference between two masters' clocks. One may announce a problem, and the next its end.
 const maxHealthSkew = 5 * time.Minute
 
-// ends reports whether e is the end of the problem that began announces, or of a later case of it.
+// ends reports whether the end e settles the beginning began. The end of a later occurrence does that too.
 func (e *healthEvent) ends(began *healthEvent) bool {
 	if e.Since.Equal(began.Since) {
 		return e.Time.After(began.Time.Add(-maxHealthSkew))
