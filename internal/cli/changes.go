@@ -36,8 +36,10 @@ var changes = map[string]change{
 	"coverage accept":    routine("Accept missing events"),
 	"coverage revoke":    routine("Revoke acceptance of missing events"),
 
-	"block":   routine("Block address"),
-	"unblock": routine("Lift block"),
+	"block":        routine("Block address"),
+	"unblock":      routine("Lift block"),
+	"trust add":    routine("Trust address"),
+	"trust remove": routine("Remove trusted address"),
 
 	"agents add":     routine("Add agent"),
 	"agents remove":  routine("Remove agents"),
@@ -45,9 +47,6 @@ var changes = map[string]change{
 	"agents export":  sensitive("Export agents' keys"),
 	"agents restart": routine("Restart agents"),
 	"agents groups":  routine("Change groups of agent", "set", "add", "remove"),
-	"trust add":      routine("Trust address"),
-	"trust remove":   routine("Remove trusted address"),
-
 	"groups add":     routine("Add group"),
 	"groups set":     routine("Change ephemeral group"),
 	"groups collect": routine("Change logs of group"),

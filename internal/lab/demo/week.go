@@ -56,8 +56,8 @@ func (s *show) saveWeek(n *localcluster.Node) error {
 	return share.Save(n.Home)
 }
 
-// saveTrends gives the master the overview's figures of the past days. One exploited CVE ended with the
-// patch day, and only the half-blind host lacked sight.
+// saveTrends gives the master the overview's figures of the past days. The patch day has fixed
+// one exploited CVE, and one host was half blind on each day.
 func (s *show) saveTrends(master *localcluster.Node) error {
 	days := s.week.Days()
 	past := make([]posture.Totals, 0, len(days))
@@ -96,8 +96,8 @@ func (s *show) prepareMaster(master *localcluster.Node) error {
 	return s.saveTrends(master)
 }
 
-// sendRoutine makes each running agent send what an idle host does from time to time. A node that
-// has gained an agent gets its inventory and its policy's results that way.
+// sendRoutine makes each running agent send what an idle host does from time to time. That gives
+// an agent's new node its inventory and its policy's results.
 func (s *show) sendRoutine() {
 	for _, a := range s.agents {
 		a.line.KeepAlive()

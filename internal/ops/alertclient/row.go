@@ -23,7 +23,7 @@ var rowForm = lazyregexp.New(`^([a-z]+-[0-9a-z]{1,16})\.` + // the row's key
 
 const digestInID = 6 // digits
 
-// RowID returns an ID that stands for the listed alerts of a row in an answer. That of a whole group is its GroupID.
+// RowID returns an ID that stands for the listed alerts of a row. A row of one whole group gets its GroupID.
 func RowID(a *searchapi.Answer, row *searchapi.InboxRow, state inbox.State) string {
 	if row.IsGroup && len(row.Steps) == 1 {
 		s := &row.Steps[0]

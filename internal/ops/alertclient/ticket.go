@@ -133,7 +133,7 @@ func (s *Source) AddGroup(ctx context.Context, r *inbox.Request, text, query str
 func IsGroupID(text string) bool { return idForm.MatchString(text) || rowForm.MatchString(text) }
 
 // LatestOf returns the reference of the latest alert that a GroupID stands for. For an incident
-// it returns the alert after which that is named.
+// it returns the alert in the incident's title.
 func (s *Source) LatestOf(ctx context.Context, text string) (string, error) {
 	if rowForm.MatchString(text) {
 		row, err := s.findRow(ctx, text, "", false)

@@ -26,7 +26,7 @@ const (
 // States lists the selections.
 var States = []State{Open, Taken, Closed, All}
 
-// LookBack is the default period of lists of taken groups, and of rows that may be closed.
+// LookBack is the default period of lists of taken groups, and of rows in the states Closed and All.
 const LookBack = "30d"
 
 // DefaultSince returns the start of the default period of the rows in a state. "" means any age.
