@@ -46,11 +46,10 @@ func (h *Handler) overview(r *request) (content, error) {
 	}
 
 	var hosts postureAnswer
-	var daily *trendChart
 	var others sync.WaitGroup
 	others.Go(func() { hosts = h.posture(r) })
-	others.Go(func() { daily = h.alertTrend(r) })
 	data.Open = h.openAlerts(r)
+	daily := h.alertTrend(r) // beside the other search, it would read the same index again
 	others.Wait()
 
 	data.Verdict = safety{data.Open, hosts, line}.verdict()

@@ -3,6 +3,7 @@ package alertindex
 import (
 	"encoding/binary"
 	"math/bits"
+	"slices"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/installation/agent"
@@ -22,6 +23,9 @@ type Block struct {
 	filter                     []byte
 	values                     [alertquery.Columns]Values
 	hasValues                  bool
+
+	end     column   // by row; outside an excerpt, the offset of the next row
+	excerpt *excerpt // nil if the block has all its rows
 }
 
 // Damaged is the kind of a line that isn't a record.
@@ -40,11 +44,37 @@ func (b *Block) Time(row int) int64 { return b.oldest + int64(b.time.at(row)) }
 // Kind returns the number of a row's rule, level and tags, or Damaged.
 func (b *Block) Kind(row int) int { return int(b.kind.at(row)) }
 
+// IsDamaged reports whether any row has the kind Damaged.
+func (b *Block) IsDamaged() bool {
+	for row := range b.Rows() {
+		if b.Kind(row) == Damaged {
+			return true
+		}
+	}
+	return false
+}
+
+// AppendRows appends the rows whose kinds are wanted, in ascending order.
+func (b *Block) AppendRows(rows []int32, isWanted []bool) []int32 {
+	end := len(rows)
+	rows = slices.Grow(rows, b.Rows())[:end+b.Rows()]
+	for row := range b.Rows() {
+		rows[end] = int32(row) // the compiler then needs no branch, which the processor would often mispredict
+		if isWanted[b.Kind(row)] {
+			end++
+		}
+	}
+	return rows[:end]
+}
+
 // Source returns the number of a row's agent.
 func (b *Block) Source(row int) int { return int(b.source.at(row)) }
 
 // Offset returns where a row's line begins in the block's text.
 func (b *Block) Offset(row int) int { return int(b.offset.at(row)) }
+
+// End returns where a row's line ends in the block's text.
+func (b *Block) End(row int) int { return int(b.end.at(row)) }
 
 // Kinds returns the number of kinds, including Damaged.
 func (b *Block) Kinds() int { return b.rule.count }
@@ -93,6 +123,10 @@ func eachProbe(filter []byte, word uint64, f func(index int, bit byte) bool) boo
 
 // MayHave reports false if the block lacks one of the words, which come from alertquery.
 func (b *Block) MayHave(words []uint64) bool {
+	if b.excerpt != nil {
+		whole := b.excerpt.whole()
+		return whole == nil || whole.MayHave(words)
+	}
 	for _, word := range words {
 		if !eachProbe(b.filter, word, func(i int, bit byte) bool { return b.filter[i]&bit != 0 }) {
 			return false
@@ -125,18 +159,27 @@ func appendColumn(dst []byte, values []uint64) []byte {
 	return dst
 }
 
+// parse points c at the start of data, and returns the rest.
+func (c *column) parse(data []byte) (rest []byte, ok bool) {
+	if len(data) < columnHead {
+		return nil, false
+	}
+	count, width := int(binary.LittleEndian.Uint32(data)), int(data[4])
+	data = data[columnHead:]
+	if width > 8 || count > maxLine+1 || count*width+minFilter > len(data) {
+		return nil, false
+	}
+	*c = column{data, count, width, 1<<(8*width) - 1}
+	return data[count*width:], true
+}
+
 // parse points b at a body, and reports whether the sizes of its parts fit together. The body's
 // checksum vouches for the numbers in the columns; Adopt checks those of other nodes.
-func (b *Block) parse(body []byte, oldest int64) bool {
+func (b *Block) parse(body []byte, oldest int64) (ok bool) {
 	for _, c := range b.columns() {
-		if len(body) < columnHead {
+		if body, ok = c.parse(body); !ok {
 			return false
 		}
-		count, width := int(binary.LittleEndian.Uint32(body)), int(body[4])
-		if body = body[columnHead:]; width > 8 || count > maxLine+1 || count*width+minFilter > len(body) {
-			return false
-		}
-		*c, body = column{body, count, width, 1<<(8*width) - 1}, body[count*width:]
 	}
 	rows := b.time.count
 	if b.kind.count != rows || b.source.count != rows || b.offset.count != rows+1 || b.level.count != b.rule.count || b.nameEnd.count != b.agent.count+1 {
@@ -147,6 +190,8 @@ func (b *Block) parse(body []byte, oldest int64) bool {
 		return false
 	}
 	b.oldest, b.names, b.filter = oldest, body[:names], body[names:]
+	b.end = b.offset
+	b.end.data = b.offset.data[b.offset.width:]
 	b.hasValues = b.parseValues(body[:b.nameEnd.at(0)])
 	return true
 }

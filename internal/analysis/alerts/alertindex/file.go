@@ -187,6 +187,8 @@ type Reader struct {
 	inflater   blockgzip.Inflater
 	builder    builder
 	block      Block
+	excerpt    excerpt
+	excerpter  excerpter
 }
 
 // Text returns the text of the block that Stream.Next or ReadText has read last.

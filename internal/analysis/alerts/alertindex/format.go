@@ -143,7 +143,7 @@ func (f *File) endsAsIndexed() bool {
 }
 
 func (f *File) dropIndex() {
-	f.cache.forget(f.dir)
+	f.cache.set(f, nil)
 	_ = os.Remove(f.dir.indexPath(f.ID, f.Compressed)) // if this fails, the next reader notices the damage again
 }
 

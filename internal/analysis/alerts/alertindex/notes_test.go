@@ -185,7 +185,9 @@ func TestCache_ReadsOnlyNewRecords(t *testing.T) {
 		}
 	}
 	expectOldest(0, 2)
-	cache.blocks[f.dir][0].Oldest = 99
+	for _, known := range cache.blocks {
+		known[0].Oldest = 99
+	}
 	f.write(today, blocks(4, 1))
 	expectOldest(99, 2, 4)
 	check.Must(t, os.WriteFile(f.file(today), []byte(blocks(3, 3)), 0o600))

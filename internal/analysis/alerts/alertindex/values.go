@@ -3,6 +3,7 @@ package alertindex
 import (
 	"encoding/binary"
 	"math"
+	"net/netip"
 	"strconv"
 
 	"testudo/internal/analysis/alerts/alertquery"
@@ -22,32 +23,80 @@ type Values struct {
 	stored             []byte
 	isDecoded, isValid bool
 
-	rows   []uint32 // the list of each row
-	kinds  []uint32 // the list of each kind, for alertquery.Tags
-	values []alertquery.Value
-	ends   []int    // 0, and the end of each list in values
-	firsts []uint32 // where each different value first stands in values
-	text   []byte   // of the IPv4 addresses
+	origin *column  // nil unless it serves an excerpt; see excerpt.origin
+	block  *Block   // nil unless the column has a list for each kind, as alertquery.Tags does
+	lists  []uint32 // the list of each row or kind
+	items  []item
+	ends   []uint32 // 0, and the end of each list in items
+	firsts []uint32 // where each different value first stands in items
+
+	values []alertquery.Value // the result of List
+	text   []byte             // of its IPv4 addresses
+}
+
+// item is a value that still lies in Values.stored. Most searches need the texts of only a few.
+type item struct {
+	at    uint32
+	size  uint16
+	field alertquery.Field
+	form  uint8
 }
 
 // Lists returns the number of lists.
 func (v *Values) Lists() int { return len(v.ends) - 1 }
 
 // ListOf returns the number of a row's list, or Unknown.
-func (v *Values) ListOf(row int) int { return int(v.rows[row]) }
+func (v *Values) ListOf(row int) int {
+	if v.origin != nil {
+		row = int(v.origin.at(row))
+	}
+	if v.block != nil {
+		return int(v.lists[v.block.Kind(row)])
+	}
+	return int(v.lists[row])
+}
 
-// List returns the values of a list, in the order of their line. Unknown has none.
+// List returns the values of a list, in the order of their line. Unknown has none. The result is
+// valid until the next call.
 func (v *Values) List(number int) []alertquery.Value {
-	return v.values[v.ends[number]:v.ends[number+1]]
+	v.values = v.values[:0]
+	v.text = v.text[:0]
+	for _, it := range v.itemsOf(number) {
+		text := v.stored[it.at:][:it.size]
+		if it.form == formIPv4 {
+			start := len(v.text)
+			v.text = appendIPv4(v.text, text)
+			text = v.text[start:]
+		}
+		v.values = append(v.values, alertquery.Value{Field: it.field, IsBelow: it.form == formBelow, Text: text})
+	}
+	return v.values
+}
+
+func (v *Values) itemsOf(list int) []item { return v.items[v.ends[list]:v.ends[list+1]] }
+
+// MayHaveAddress reports false if a list has only IPv4 addresses that wanted rejects. It is several times
+// as fast as a test of their texts ("testudo bench search").
+func (v *Values) MayHaveAddress(list int, wanted func(netip.Addr) bool) bool {
+	for _, it := range v.itemsOf(list) {
+		if it.form != formIPv4 || wanted(netip.AddrFrom4([4]byte(v.stored[it.at:]))) {
+			return true
+		}
+	}
+	return false
 }
 
 // Values returns a column, which is valid as long as b. It returns nil if the block lacks the column,
 // as in an index of Testudo 0.4, or if the column is malformed.
 func (b *Block) Values(column alertquery.Column) *Values {
+	if b.excerpt != nil {
+		return b.excerpt.values(column)
+	}
 	if !b.hasValues {
 		return nil
 	}
 	v := &b.values[column]
+	v.origin = nil
 	if !v.isDecoded {
 		v.isDecoded = true
 		v.isValid = v.decode(b, column)
@@ -60,7 +109,7 @@ func (b *Block) Values(column alertquery.Column) *Values {
 
 // parseValues finds the columns in the stored values, and reports whether they have this version.
 func (b *Block) parseValues(stored []byte) bool {
-	in := decoder{rest: stored}
+	in := decoder{data: stored}
 	if in.number() != valuesVersion {
 		return false
 	}
@@ -71,27 +120,17 @@ func (b *Block) parseValues(stored []byte) bool {
 	return !in.hasFailed
 }
 
-func (v *Values) decode(b *Block, column alertquery.Column) (ok bool) {
-	if column != alertquery.Tags {
-		v.rows, ok = v.decodeLists(v.rows[:0], b.Rows())
-		return ok
+// decode reads the lists, and reports whether the column is well-formed.
+func (v *Values) decode(b *Block, column alertquery.Column) bool {
+	count := b.Rows()
+	v.block = nil
+	if column == alertquery.Tags {
+		count = b.Kinds()
+		v.block = b
 	}
-	v.kinds, ok = v.decodeLists(v.kinds[:0], b.Kinds())
-	if !ok {
-		return false
-	}
-	v.rows = v.rows[:0]
-	for row := range b.Rows() {
-		v.rows = append(v.rows, v.kinds[b.Kind(row)])
-	}
-	return true
-}
-
-// decodeLists reads the lists, and appends the numbers of count rows or kinds.
-func (v *Values) decodeLists(numbers []uint32, count int) (_ []uint32, ok bool) {
-	v.values, v.firsts, v.text = v.values[:0], v.firsts[:0], v.text[:0]
+	v.lists, v.items, v.firsts = v.lists[:0], v.items[:0], v.firsts[:0]
 	v.ends = append(v.ends[:0], 0, 0, 0) // for emptyList and Unknown
-	in := decoder{rest: v.stored}
+	in := decoder{data: v.stored}
 	for range count {
 		code := in.number()
 		if code == newList {
@@ -99,11 +138,11 @@ func (v *Values) decodeLists(numbers []uint32, count int) (_ []uint32, ok bool) 
 			code = v.Lists()
 		}
 		if in.hasFailed || code > v.Lists() {
-			return numbers, false
+			return false
 		}
-		numbers = append(numbers, uint32(code-1))
+		v.lists = append(v.lists, uint32(code-1))
 	}
-	return numbers, len(in.rest) == 0
+	return in.at == len(in.data)
 }
 
 func (v *Values) decodeList(in *decoder) {
@@ -112,33 +151,20 @@ func (v *Values) decodeList(in *decoder) {
 		number, form := head>>3, head>>1&3
 		isLast = head&1 != 0
 		switch {
-		case len(v.values) >= maxDictionary/itemHead:
+		case len(v.items) >= maxDictionary/itemHead:
 			in.hasFailed = true
 		case form == formRepeated && number < len(v.firsts):
-			v.values = append(v.values, v.values[v.firsts[number]])
+			v.items = append(v.items, v.items[v.firsts[number]])
 		case form != formRepeated && number <= math.MaxUint8 && alertquery.Field(number).IsValid():
-			v.firsts = append(v.firsts, uint32(len(v.values)))
-			text := v.decodeText(in, form)
-			v.values = append(v.values, alertquery.Value{Field: alertquery.Field(number), IsBelow: form == formBelow, Text: text})
+			size := in.sizeOf(form)
+			v.firsts = append(v.firsts, uint32(len(v.items)))
+			v.items = append(v.items, item{uint32(in.at), uint16(size), alertquery.Field(number), uint8(form)})
+			in.bytes(size)
 		default:
 			in.hasFailed = true
 		}
 	}
-	v.ends = append(v.ends, len(v.values))
-}
-
-func (v *Values) decodeText(in *decoder, form int) []byte {
-	switch form {
-	case formText:
-		size := in.number()
-		in.hasFailed = in.hasFailed || size > maxList
-		return in.bytes(size)
-	case formIPv4:
-		start := len(v.text)
-		v.text = appendIPv4(v.text, in.bytes(4))
-		return v.text[start:]
-	}
-	return nil
+	v.ends = append(v.ends, uint32(len(v.items)))
 }
 
 // octets has the digits of each byte with a dot, and their size.
@@ -154,9 +180,6 @@ var octets = func() (table [256]struct {
 
 // appendIPv4 appends the text of an address, several times as fast as netip.
 func appendIPv4(dst, address []byte) []byte {
-	if len(address) == 0 {
-		return dst
-	}
 	for _, b := range address {
 		o := &octets[b]
 		dst = append(dst, o.text[0], o.text[1], o.text[2], o.text[3])[:len(dst)+o.size]
@@ -166,26 +189,47 @@ func appendIPv4(dst, address []byte) []byte {
 
 // decoder reads stored values. A read beyond their end returns the zero value, and sets hasFailed.
 type decoder struct {
-	rest      []byte
+	data      []byte
+	at        int
 	hasFailed bool
 }
 
 func (d *decoder) number() int {
-	n, size := binary.Uvarint(d.rest)
+	if d.at < len(d.data) && d.data[d.at] < 0x80 {
+		d.at++
+		return int(d.data[d.at-1])
+	}
+	return d.longNumber()
+}
+
+func (d *decoder) longNumber() int {
+	n, size := binary.Uvarint(d.data[d.at:])
 	if size <= 0 || n > math.MaxInt32 {
 		d.hasFailed = true
 		return 0
 	}
-	d.rest = d.rest[size:]
+	d.at += size
 	return int(n)
 }
 
+// sizeOf returns the number of bytes of a value whose head has been read.
+func (d *decoder) sizeOf(form int) int {
+	switch form {
+	case formText:
+		size := d.number()
+		d.hasFailed = d.hasFailed || size > maxList
+		return size
+	case formIPv4:
+		return 4
+	}
+	return 0
+}
+
 func (d *decoder) bytes(size int) []byte {
-	if size > len(d.rest) {
+	if size > len(d.data)-d.at {
 		d.hasFailed = true
 		return nil
 	}
-	taken := d.rest[:size]
-	d.rest = d.rest[size:]
-	return taken
+	d.at += size
+	return d.data[d.at-size : d.at]
 }

@@ -72,8 +72,9 @@ func TestValues_RefuseTooManyRepeats(t *testing.T) {
 	stored := []byte{newList, formBelow << 1}
 	stored = append(stored, bytes.Repeat([]byte{formRepeated << 1}, maxDictionary)...)
 	v := Values{stored: append(stored, formRepeated<<1|1)}
-	if _, ok := v.decodeLists(nil, 1); ok || len(v.values) > maxDictionary/itemHead {
-		t.Errorf("%d values are decoded", len(v.values))
+	oneRow := &Block{time: column{count: 1}}
+	if v.decode(oneRow, alertquery.Accounts) || len(v.items) > maxDictionary/itemHead {
+		t.Errorf("%d values are decoded", len(v.items))
 	}
 }
 

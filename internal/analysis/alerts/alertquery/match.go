@@ -100,12 +100,15 @@ func (m *Matcher) Rows(count int, fill func(test int, rows []Truth)) []Truth {
 	return m.root.fill(count, fill)
 }
 
+// Truth returns the query's truth, given that of each test.
+func (m *Matcher) Truth(tests []Truth) Truth { return m.root.truth(tests) }
+
 // Needs reports whether the query is false for every row that fails a test.
 func (m *Matcher) Needs(test int) bool {
 	truths := make([]Truth, len(m.Tests))
 	Fill(truths, Maybe)
 	truths[test] = No
-	return m.root.truth(truths) == No
+	return m.Truth(truths) == No
 }
 
 func (n *node) fill(count int, fill func(test int, rows []Truth)) []Truth {

@@ -111,10 +111,10 @@ func (j *job) searchFiles(ctx context.Context) {
 	r := j.tally.request
 	j.checkFiles()
 	j.scan.sightings = j.store.sightings.of(j.scan.filter)
+	if j.mayUseExcerpts() {
+		j.scan.excerpts = j.store.excerpts
+	}
 	if r.Trace != nil {
-		if r.Level > 0 && !r.Archives {
-			j.scan.levels = &j.store.levels
-		}
 		j.scan.run(ctx)
 		j.traceOwnAddresses(ctx)
 	}
@@ -129,6 +129,14 @@ func (j *job) searchFiles(ctx context.Context) {
 		j.past = past
 		j.mu.Unlock()
 	}
+}
+
+// mayUseExcerpts reports whether the job needs no row below Medium. Doubts are about all rows, and
+// sightings number them as the whole block does.
+func (j *job) mayUseExcerpts() bool {
+	f := j.scan.filter
+	reportsDoubts := f.seeksDoubts() && j.tally.Trace == nil
+	return !f.dir.Archives && !reportsDoubts && j.scan.sightings == nil && f.needsLevel(Medium)
 }
 
 // measure returns the value that scan.done has in the end.

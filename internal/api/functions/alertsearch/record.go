@@ -2,14 +2,12 @@ package alertsearch
 
 import (
 	"bytes"
-	"context"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/analysis/dayfile"
 	"testudo/internal/analysis/event"
 	"testudo/internal/platform/logging"
 )
@@ -24,26 +22,8 @@ const (
 
 // lineReader turns lines into rows and alerts. Its zero value is ready.
 type lineReader struct {
-	blocks alertindex.Reader
 	record alertindex.Record
 	walker alertquery.Walker
-}
-
-// each calls found with the lines at the ascending offsets of a file. Unless isPatient is set,
-// it returns errNotIndexed for a large compressed file without an index.
-func (r *lineReader) each(ctx context.Context, d alertindex.Dir, id dayfile.ID, offsets []int64, isPatient bool, found func(i int, line []byte)) error {
-	f, err := d.Open(id)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if f.Compressed {
-		f.ReadIndex()
-		if !isPatient && f.Rest(false).Left() > maxUnindexed {
-			return errNotIndexed
-		}
-	}
-	return r.blocks.Lines(ctx, f, offsets, found)
 }
 
 const (

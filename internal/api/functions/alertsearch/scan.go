@@ -34,8 +34,8 @@ type scan struct {
 	visit   func(*scanner) error  // takes the matches of a block; called concurrently
 	wait    func(context.Context) // may pause the scan between blocks; may be nil
 
-	levels    *levelCache // skips the blocks below filter.level; may be nil
-	sightings *sightings  // of the address or account that the query needs; may be nil
+	excerpts  *alertindex.ExcerptCache // nil unless they have all that the scan needs
+	sightings *sightings               // of the address or account that the query needs; may be nil
 
 	stepDays []int // see addStepDays
 
@@ -108,6 +108,7 @@ func (s *scan) run(ctx context.Context) {
 	for i := range scanners {
 		scanners[i] = newScanner(s.filter, readers.Get().(*alertindex.Reader))
 		scanners[i].sightings = s.sightings
+		scanners[i].excerpts = s.excerpts
 		defer readers.Put(scanners[i].reader)
 	}
 	s.eachFile(ctx, func(f *alertindex.File, rest *alertindex.Stream) {
@@ -140,9 +141,6 @@ func (b *fileBlocks) work(ctx context.Context, sc *scanner) {
 			return
 		}
 		err := sc.match(b.file, e, hasText)
-		if err == nil && !hasText {
-			b.levels.note(sc)
-		}
 		if err == nil && len(sc.rows) > 0 {
 			err = b.visit(sc)
 		}
@@ -171,7 +169,7 @@ func (b *fileBlocks) next(r *alertindex.Reader) (e alertindex.Extent, hasText, o
 			continue
 		}
 		b.done.Add(int64(e.Size))
-		if b.levels.isBelow(b.filter.level, b.file, &e) || b.sightings.rulesOut(b.filter, b.file, &e) {
+		if b.sightings.rulesOut(b.filter, b.file, &e) {
 			continue
 		}
 		if e.Newest >= b.floor.Load() || e.Newest == math.MinInt64 {

@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
+	"testudo/internal/analysis/dayfile"
 )
 
 // This file remembers which rows have an address or an account. The view of such a value searches for it
@@ -33,6 +34,17 @@ type sighted struct {
 	mu     sync.Mutex
 	blocks map[blockKey]sighting
 	rows   int
+}
+
+// blockKey identifies a block. Its size and times tell it from one that a lost disk had at the same place.
+type blockKey struct {
+	file        dayfile.ID
+	start, size int64
+	times       period
+}
+
+func blockKeyOf(f *alertindex.File, e *alertindex.Extent) blockKey {
+	return blockKey{f.ID, e.Start, int64(e.Size), period{e.Oldest, e.Newest}}
 }
 
 type sighting struct {
@@ -95,35 +107,56 @@ func (s *sightings) rulesOut(f *filter, file *alertindex.File, e *alertindex.Ext
 	return isKnown && (len(found.rows) == 0 || found.highest < f.level)
 }
 
-// recall returns the rows of the scanner's block that pass the test, or nil if they aren't known. s may be nil.
-func (s *sightings) recall(sc *scanner) []int32 {
+// rowsIn returns the rows of the scanner's block that pass the test, or false if the index can't tell. s may be nil.
+func (s *sightings) rowsIn(sc *scanner) (rows []int32, ok bool) {
 	if s == nil || sc.hasText {
-		return nil
+		return nil, false
 	}
-	found, _ := s.get(sc.file, &sc.extent)
-	if n := len(found.rows); n > 0 && int(found.rows[n-1]) >= sc.block.Rows() { // its index was damaged since
-		return nil
+	found, isKnown := s.get(sc.file, &sc.extent)
+	if isKnown {
+		last := len(found.rows) - 1
+		return found.rows, last < 0 || int(found.rows[last]) < sc.block.Rows() // or else its index was damaged since
 	}
-	return found.rows
+	found, ok = sc.sight(slices.Index(s.isTest, true))
+	if ok {
+		s.put(sc.file, &sc.extent, found)
+	}
+	return found.rows, ok
 }
 
-// note remembers the test's truths for the scanner's block, unless a later search must read the block anyway.
-func (s *sighted) note(sc *scanner, truths []alertquery.Truth) {
-	found := sighting{rows: []int32{}}
-	for row, truth := range truths {
-		kind := sc.block.Kind(row)
-		if truth == alertquery.Maybe || kind == alertindex.Damaged {
-			return
+// sight finds the rows that pass a test. It returns false if the block has damaged lines, or lacks some values.
+func (s *scanner) sight(test int) (found sighting, ok bool) {
+	b := s.block
+	if b.IsDamaged() {
+		return found, false
+	}
+	if !s.mayPass(test) {
+		return found, true
+	}
+	t := &s.matcher.Tests[test]
+	values := b.Values(t.Column)
+	if values == nil {
+		return found, false
+	}
+	byList := s.judgeLists(t, values)
+	for row := range b.Rows() {
+		truth := byList[values.ListOf(row)]
+		if truth == alertquery.Maybe {
+			return found, false
 		}
 		if truth == alertquery.Yes {
-			_, level := sc.block.Rule(kind)
+			_, level := b.Rule(b.Kind(row))
 			found.rows = append(found.rows, int32(row))
 			found.highest = max(found.highest, level)
 		}
 	}
+	return found, true
+}
+
+func (s *sighted) put(f *alertindex.File, e *alertindex.Extent, found sighting) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	key := blockKeyOf(sc.file, &sc.extent)
+	key := blockKeyOf(f, e)
 	_, isKnown := s.blocks[key]
 	if !isKnown && len(s.blocks) < maxSightedBlocks && s.rows+len(found.rows) <= maxSightedRows {
 		s.blocks[key] = found

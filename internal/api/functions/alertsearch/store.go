@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -53,6 +52,9 @@ type StoreConfig struct {
 	Pending func(since, until time.Time, visible func(agent.ID) bool) (isBehind, isUnwritten bool)
 }
 
+// maxExcerptBytes bounds the memory for the alerts from Medium on. It holds about a million.
+const maxExcerptBytes = 32 << 20
+
 // Store searches the alerts and the archives of this node. It is safe for concurrent use.
 type Store struct {
 	cfg       StoreConfig
@@ -61,7 +63,7 @@ type Store struct {
 	indexes   alertindex.Cache
 	visible   cache[clearance]
 	histories cache[*history]
-	levels    levelCache
+	excerpts  *alertindex.ExcerptCache
 	sightings sightingCache
 	briefs    briefCache
 	inbox     atomic.Pointer[inbox.Source]
@@ -90,6 +92,7 @@ func NewStore(cfg StoreConfig) *Store {
 	}
 	s := &Store{
 		cfg: cfg, started: time.Now(), jobs: jobs{byKey: map[string]*job{}},
+		excerpts:  alertindex.NewExcerptCache(Medium, maxExcerptBytes),
 		visible:   cache[clearance]{keep: 10 * time.Second, limit: 32},
 		histories: cache[*history]{keep: time.Hour, limit: 4},
 	}
@@ -117,42 +120,6 @@ func (s *Store) checkOutput(p *problems, d alertindex.Dir) {
 	default:
 		p.report("It doesn’t write alerts.json. Set jsonout_output to yes in its ossec.conf.")
 	}
-}
-
-// readRows reads the lines of hits, and returns their complete rows. It leaves out unreadable
-// lines. Unless isPatient is set, it doesn't try compressed files without an index.
-func (s *Store) readRows(ctx context.Context, p *problems, c clearance, hits []*Row, withJSON, isPatient bool) map[Position]*Row {
-	slices.SortFunc(hits, func(a, b *Row) int { return a.Position.compare(b.Position) })
-	rows := map[Position]*Row{}
-	var r lineReader
-	for len(hits) > 0 {
-		at := hits[0].Position
-		n := 1
-		for n < len(hits) && hits[n].Position.file() == at.file() {
-			n++
-		}
-		offsets := make([]int64, n)
-		for i := range offsets {
-			offsets[i] = hits[i].Position.Offset
-		}
-		err := r.each(ctx, s.dir(at.Archive), at.file(), offsets, isPatient, func(i int, line []byte) {
-			// The user's permissions were checked against the index, so check that it was right.
-			row, ok := r.row(c.show(line), hits[i].Position, withJSON)
-			if ok && row.Agent == hits[i].Agent && row.Time.Equal(hits[i].Time) {
-				rows[row.Position] = &row
-			}
-		})
-		isLost := slices.ContainsFunc(hits[:n], func(h *Row) bool { return rows[h.Position] == nil })
-		if isLost && !errors.Is(err, errNotIndexed) && ctx.Err() == nil {
-			if err == nil || errors.Is(err, fs.ErrNotExist) {
-				err = alertindex.ErrChanged
-			}
-			p.cantRead(s.dir(at.Archive), at.file(), err)
-		}
-		hits = hits[n:]
-	}
-	s.addGroups(ctx, p, slices.Collect(maps.Values(rows)))
-	return rows
 }
 
 func (s *Store) addGroups(ctx context.Context, p *problems, rows []*Row) {
@@ -193,7 +160,7 @@ func (s *Store) alert(ctx context.Context, p rbac.Permissions, at place) (a *Ale
 	if at.Folder != "" {
 		err = s.eachInBucket(ctx, at, take)
 	} else {
-		err = r.each(ctx, d, at.file(), []int64{at.Offset}, true, func(_ int, line []byte) { take(line) })
+		err = s.readLine(ctx, at.Position, func(line []byte) { take(line) })
 	}
 	switch {
 	case ctx.Err() != nil:

@@ -100,7 +100,7 @@ func (c *topCounter) add(s *scanner, found *blockValues) {
 		c.addLists(found)
 	case field == nodeField:
 		c.entry([]byte(s.node)).count += len(s.rows)
-	case field == alertquery.RuleID || field == alertquery.RuleLevel:
+	case isOfKind(field):
 		c.eachKey(s, s.block.Kinds(), s.block.Kind, func(kind, row, n int) {
 			text := s.kindText(field, kind)
 			if text == nil {

@@ -10,7 +10,6 @@ import (
 
 	"testudo/internal/analysis/alerts/alertindex"
 	"testudo/internal/analysis/alerts/alertquery"
-	"testudo/internal/analysis/dayfile"
 )
 
 // This file is a node's part of finding incidents (docs/internals/inbox.md#incidents). It reads only
@@ -239,54 +238,4 @@ func compareKeys(a, b groupKey) int {
 
 func compareParties(a, b party) int {
 	return cmp.Or(cmp.Compare(a.Name, b.Name), when(a.IsAccount, 1)-when(b.IsAccount, 1))
-}
-
-// maxKnownLevels bounds a levelCache. That many blocks hold about 200 million alerts.
-const maxKnownLevels = 200_000
-
-// levelCache remembers the highest level in each indexed block, so that the search for high alerts skips
-// most blocks unread (BenchmarkFold). Its zero value is ready, and it is safe for concurrent use.
-type levelCache struct {
-	mu      sync.Mutex
-	highest map[blockKey]int
-}
-
-// blockKey identifies a block. Its size and times tell it from one that a lost disk had at the same place.
-type blockKey struct {
-	file        dayfile.ID
-	start, size int64
-	times       period
-}
-
-func blockKeyOf(f *alertindex.File, e *alertindex.Extent) blockKey {
-	return blockKey{f.ID, e.Start, int64(e.Size), period{e.Oldest, e.Newest}}
-}
-
-// isBelow reports whether a block is known to have no alert of a level or above. c may be nil.
-func (c *levelCache) isBelow(level int, f *alertindex.File, e *alertindex.Extent) bool {
-	if c == nil {
-		return false
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	highest, isKnown := c.highest[blockKeyOf(f, e)]
-	return isKnown && highest < level
-}
-
-// note remembers the scanner's block. c may be nil.
-func (c *levelCache) note(s *scanner) {
-	if c == nil {
-		return
-	}
-	highest := 0
-	for kind := range s.block.Kinds() {
-		_, level := s.block.Rule(kind)
-		highest = max(highest, level)
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.highest == nil || len(c.highest) == maxKnownLevels {
-		c.highest = map[blockKey]int{}
-	}
-	c.highest[blockKeyOf(s.file, &s.extent)] = highest
 }
