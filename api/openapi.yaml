@@ -11908,6 +11908,7 @@ components:
         latest:
           description: The `reference` of its newest alert.
           type: string
+        title: {description: 'The description of its latest alert, with a remark if the others may differ.', type: string}
         description: {description: The words that the descriptions of all its alerts share. `…` stands for values that may differ., type: string}
         agent_name: {type: string}
 

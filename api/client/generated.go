@@ -340,6 +340,9 @@ type AlertGroup struct {
 	// Rare The rule has at most 10 of the matching alerts, and under 1 %.
 	Rare   bool `json:"rare"`
 	RuleID int  `json:"rule_id"`
+
+	// Title The description of its latest alert, with a remark if the others may differ.
+	Title string `json:"title,omitempty,omitzero"`
 }
 
 // AlertGroups Groups of alerts.

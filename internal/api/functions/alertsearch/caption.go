@@ -38,18 +38,30 @@ func (c Caption) Common(other Caption) Caption {
 	return c
 }
 
-// Title returns the words that all descriptions of the group share. If they are too few, it
-// gives the latest description as an example.
+// Title names the group for people. If its descriptions may differ, it gives the latest, and says so.
 func (g *Group) Title() string {
+	switch latest := g.Latest.Description; {
+	case latest == "" && g.Rule == 0:
+		return "Event without a rule"
+	case latest == "":
+		return "Rule " + strconv.Itoa(g.Rule)
+	case g.Count == 1 || g.Caption.Description == latest:
+		return latest
+	default:
+		return OneOfSeveral(latest)
+	}
+}
+
+// SharedText returns the words that all descriptions of the group share. If they are too few, it
+// gives the latest description as an example.
+func (g *Group) SharedText() string {
 	switch {
 	case isReadable(g.Caption.Description, g.Latest.Description):
 		return g.Caption.Description
 	case g.Latest.Description != "":
 		return asExample(g.Latest.Description, g.Count)
-	case g.Rule == 0:
-		return "Event without a rule"
 	}
-	return "Rule " + strconv.Itoa(g.Rule)
+	return g.Title()
 }
 
 // addCaption narrows the caption to another node's part of the group, before that is counted.
@@ -218,7 +230,7 @@ func (l *ruleLabel) add(v nodeValue) {
 	case l.text == "":
 		l.text = text
 	default:
-		l.text = CommonTitle(l.text, text)
+		l.text = commonLabel(l.text, text)
 	}
 }
 

@@ -47,6 +47,15 @@ func wantCaptions(t *testing.T, w *world, want map[int]Caption) {
 			t.Errorf("rule %d has the caption %q, want %q", g.Rule, g.Caption, want[g.Rule])
 		}
 	}
+	for _, g := range r.Groups {
+		want := g.Latest.Description
+		if g.Rule >= 3 {
+			want += " (Others may differ.)"
+		}
+		if g.Title() != want {
+			t.Errorf("rule %d has the title %q, want %q", g.Rule, g.Title(), want)
+		}
+	}
 	for _, v := range r.Top[0].Values {
 		if v.Value >= "3" && v.Label != "Login of … failed." {
 			t.Errorf("rule %s has the label %q", v.Value, v.Label)
@@ -84,7 +93,7 @@ func TestTitles_AreReadable(t *testing.T) {
 		v.setLabel(g.Caption.Description, down)
 		var label ruleLabel
 		label.add(v)
-		for i, got := range []string{g.Title(), label.String(), CommonTitle(down, other), CommonTitle(want, down), CommonTitle(down, want)} {
+		for i, got := range []string{g.SharedText(), label.String(), commonLabel(down, other), commonLabel(want, down), commonLabel(down, want)} {
 			if got != want {
 				t.Errorf("title %d with %q is %q, want %q", i, other, got, want)
 			}
@@ -92,9 +101,9 @@ func TestTitles_AreReadable(t *testing.T) {
 	}
 }
 
-func TestCommonTitle_KnowsTheExamplesOfRelease04(t *testing.T) {
+func TestCommonLabel_KnowsTheExamplesOfRelease04(t *testing.T) {
 	const down = "The node is down"
-	if got := CommonTitle("e.g. "+down, down); got != "Among others: "+down {
+	if got := commonLabel("e.g. "+down, down); got != "Among others: "+down {
 		t.Errorf("got %q", got)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// This file words the rows of the inbox. Unlike a group's title, a row's never has a bare "…".
+// This file words the rows of the inbox.
 
 // topicTitles has the topics whose rules share a row.
 var topicTitles = map[topic]string{
@@ -99,7 +99,7 @@ func (f *folder) titleOf(pieces ...*piece) string {
 	case len(texts) == 1 && unread == 0:
 		return texts[0]
 	case len(texts) == 1:
-		return texts[0] + " (Others may differ.)"
+		return OneOfSeveral(texts[0])
 	}
 	w := wordingOf(texts)
 	first, second := w.values[texts[0]], w.values[texts[1]]
@@ -167,9 +167,10 @@ func outliersIn(pieces []*piece) (outliers []Outlier, unread int) {
 // sensitiveNames are parts of the paths that give somebody access to a host, or start programs on it.
 var sensitiveNames = []string{"passwd", "shadow", "sudoers", "ssh", "cron", "pam.d", "ld.so.preload", "startup"}
 
-func sensitiveFirst(a, b string) int { return when(isSensitive(b), 1) - when(isSensitive(a), 1) }
+func sensitiveFirst(a, b string) int { return when(IsSensitive(b), 1) - when(IsSensitive(a), 1) }
 
-func isSensitive(value string) bool {
+// IsSensitive reports whether a path has one of sensitiveNames.
+func IsSensitive(value string) bool {
 	value = strings.ToLower(value)
 	return slices.ContainsFunc(sensitiveNames, func(name string) bool { return strings.Contains(value, name) })
 }

@@ -170,8 +170,14 @@ func countWords(text string) int {
 	return len(slices.DeleteFunc(wordsOf(text), func(word string) bool { return word == omission }))
 }
 
-// CommonTitle returns a title for the alerts of two titles: their shared words, or else a as an example.
-func CommonTitle(a, b string) string {
+// OneOfSeveral marks one alert's description as the title of several alerts. A marked one stays as it is.
+func OneOfSeveral(description string) string {
+	const mark = " (Others may differ.)"
+	return strings.TrimSuffix(description, mark) + mark
+}
+
+// commonLabel merges two labels of a rule: it returns their shared words, or else a as an example.
+func commonLabel(a, b string) string {
 	shared := commonText(a, b)
 	hasExample := unmarked(a) != a || unmarked(b) != b
 	if hasExample || !isReadable(shared, a) {

@@ -83,6 +83,7 @@ type Interval struct {
 // Group summarises the matches of one rule on one agent; see alertsearch.Group.
 type Group struct {
 	Rule        int       `json:"rule_id"`
+	Title       string    `json:"title"`
 	Description string    `json:"description"`
 	AgentID     string    `json:"agent_id"`
 	AgentName   string    `json:"agent_name"`
@@ -132,7 +133,8 @@ func (r *Request) answer(found *alertsearch.Result) *Answer {
 		g := &found.Groups[i]
 		a.Groups[i] = Group{
 			Rule:        g.Rule,
-			Description: g.Title(),
+			Title:       g.Title(),
+			Description: g.SharedText(),
 			AgentID:     g.Agent.String(),
 			AgentName:   g.Latest.AgentName,
 			Level:       g.Level,

@@ -168,8 +168,8 @@ func (a *Action) sumUp() {
 		a.Alerts += e.Count
 		rules[e.Rule] = true
 		hosts[cmp.Or(e.AgentName, e.AgentID)] = true
-		if e.Rule == lead.Rule {
-			a.Title = alertsearch.CommonTitle(a.Title, e.Description)
+		if e.Rule == lead.Rule && e.Description != lead.Description {
+			a.Title = alertsearch.OneOfSeveral(lead.Description)
 		}
 	}
 	a.OtherRules = len(rules) - 1

@@ -75,7 +75,7 @@ func TestActions_BulkClosingIsOneLine(t *testing.T) {
 	if !slices.Equal(lines, want) || got.Users[0] != (Closer{"analyst-1", 2, 602}) {
 		t.Errorf("got %q by %v", lines, got.Users)
 	}
-	if title := got.Rows[1].Title; !strings.HasPrefix(title, "The new package … is") {
+	if title := got.Rows[1].Title; !strings.HasSuffix(title, "0 is installed. (Others may differ.)") {
 		t.Errorf("the title is %q", title)
 	}
 }
