@@ -68,6 +68,8 @@ func everyView(b *tab) {
 		{"overview", "/", "need you now"},
 		{"alerts", "/page/alerts", "64 alerts"},
 		{"alerts-list", "/page/alerts?view=list", "64 alerts"},
+		{"alerts-groups", "/page/alerts?view=groups", "64 alerts"},
+		{"alerts-top", "/page/alerts?view=top", "64 alerts"},
 		{"alerts-empty", "/page/alerts?q=customer&only=data.srcip%3D198.51.100.2", "No alert matches"},
 		{"alert", alert, "Why it fired"},
 		{"agents", "/page/agents", "Agents 1 to 40 of 45"},
@@ -147,6 +149,14 @@ const layoutProblems = `(dark) => {
 	}
 	const ids = [...document.querySelectorAll('[id]')].map((element) => element.id);
 	if (new Set(ids).size < ids.length) problems.push('an id appears twice');
+	const isList = !document.querySelector('main :is(.opened, .paper, .manual, .form, .host-cards, .task)');
+	const firstRow = document.querySelector('main :is(tbody > tr, .items > li)');
+	if (innerWidth === 1280 && isList && firstRow) {
+		const boxOf = (element) => element.getBoundingClientRect();
+		const warnings = [...document.querySelectorAll('main .notice:not(.caveat)')].map(boxOf).filter((box) => box.height && box.top < boxOf(firstRow).top);
+		const top = boxOf(firstRow).top + scrollY - warnings.reduce((sum, box) => sum + box.height + 24, 0);
+		if (top > 250) problems.push('its first row starts at ' + Math.round(top) + ' px, not counting notices');
+	}
 	if (window.pwned || document.querySelector('img, main script')) problems.push('text from a log became markup');
 	return problems;
 }`
@@ -233,7 +243,7 @@ func withoutScript(b *tab) {
 	b.press("desk-045" + kb.Enter)
 	b.sees("main", "1 agent,")
 	b.click("tbody a")
-	b.sees("h1", "desk-045 has never connected")
+	b.sees("#headline", "desk-045 has never connected")
 	b.click(".actions summary")
 	b.click(".actions button")
 	b.sees(".notice.done", "desk-045 has moved")

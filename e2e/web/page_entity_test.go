@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"testudo/internal/testkit/apitest"
+	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/e2e"
 )
 
 // testEntities needs the user "webmaster" of testPermissions.
@@ -28,8 +30,10 @@ func testEntities(t *testing.T, s *site, admin *siteUser) {
 	}
 	expectView(t, admin.get("/page/address?ip=web-01"), 400, "must be an IP address")
 	expectView(t, admin.get("/page/account?name="+url.QueryEscape(hostile)), 200, hostile, "Nothing was found")
-	expectView(t, admin.get("/page/host?name=WEB-01"), 200, "web-01 is active", "What to patch", "Scanning for vulnerabilities is off",
+	expectView(t, admin.get("/page/host?name=WEB-01"), 200, "web-01 needs attention. It has open alerts.", "web-01 is active", "What to patch", "Scanning for vulnerabilities is off",
 		"web-01 has reported no watched files", "web-01 has reported no policies", "Alerts 63")
+	expectView(t, admin.get("/page/agents/002"), 200, "db-01 needs you now.")
+	expectView(t, admin.get("/page/agents/003"), 200, "desk-003 needs attention. desk-003 has never connected.")
 	expectView(t, admin.get("/page/agents/002/timeline"), 200, "Timeline of db-01", "Alerts 2", "203.0.113.77 Block")
 	for text, want := range map[string]string{
 		"203.0.113.77": "Outside address", "2": "db-01 is active", "db-01": "db-01 is active", "desk-04": "desk-045",
@@ -72,6 +76,8 @@ func botAndLogin(at time.Time) string {
 	for range 2000 {
 		raise(12, "authentication_failed", "Wrong password", "203.0.113.66")
 	}
+	fmt.Fprintf(&lines, `{"timestamp":%q,"rule":{"level":3,"description":"Dropped","id":"651","groups":["active_response"]},`+
+		`"agent":{"id":"000","device":"wall"},"data":{"srcip":"203.0.113.66"}}`+"\n", at.Format(stampForm))
 	return lines.String()
 }
 
@@ -83,7 +89,8 @@ func download(at time.Time) string {
 func testEntityTimelines(t *testing.T, admin *siteUser) {
 	address := admin.get("/page/address?ip=203.0.113.66")
 	expectView(t, address, 200, "Outside address in Sweden", "Alerts 2,001", "Events without an alert 1", "No alert Event without a rule /payroll.pdf",
-		"Wrong password", "2,000", "Logged in on gate account deploy 1", "!Older events")
+		"Wrong password", "2,000", "Logged in on gate account deploy 1", "!Older events", "Hosts 1", "!Dropped")
+	expectView(t, admin.get(address.link("List them")), 200, "1 alert", "Dropped")
 	expectView(t, admin.get(address.link("2,000")), 200, "2,000 alerts")
 	expectView(t, admin.get(address.link("gate")), 200, "Every host with this name", "Alerts 2,451")
 
@@ -108,7 +115,14 @@ func takeover(at time.Time) string {
 }
 
 func testClosingFromAnAccount(t *testing.T, admin *siteUser) {
-	account := admin.get("/page/account?name=mallory")
+	var account view
+	check.Within(t, e2e.Patience, func() string { // under load, the view gives up its search of the inbox
+		account = admin.get("/page/account?name=mallory")
+		if strings.Contains(account.html, "some alerts weren’t searched") {
+			return account.text()
+		}
+		return ""
+	})
 	expectView(t, account, 200, "Open alerts", "Taken over", "2 alerts")
 	buttons := regexp.MustCompile(`<button name="only" value="([^"]*)"`).FindAllStringSubmatch(account.html, -1)
 	if len(buttons) != 1 {

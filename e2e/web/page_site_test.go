@@ -225,6 +225,10 @@ func (v *siteUser) load(path string, header http.Header) (page view) {
 			path = html.UnescapeString(next[1])
 			return false
 		}
+		if has("so this view is incomplete") { // a timeline
+			path = page.link("Continue the search")
+			return false
+		}
 		return !has(tooSlow) && !has("The search is at")
 	}))
 	return page

@@ -108,6 +108,7 @@ type agentsPage struct {
 	Agents   []agentItem
 	Exposure *fleetapi.Answer[fleetapi.Exposure] // nil hides the counts of CVEs
 	MayAdd   bool
+	SeesAll  bool // the user may read every agent
 
 	States, Configs, Groups, Nodes, Versions []option
 	Similar                                  []agentItem // agents with similar names, if the search found none
@@ -118,6 +119,7 @@ func (h *Handler) agents(r *request) (content, error) {
 		return content{}, denied("agents", agentRead)
 	}
 	p := &agentsPage{pager: newPager(r, "q", "state", "config", "group", "node", "version", "sort"), MayAdd: r.mayAddAgents()}
+	p.SeesAll = r.who.Permissions.AllowsAll(agentRead, "agent:id")
 	if _, ok := sortFields[strings.TrimPrefix(p.order(), "-")]; !ok {
 		return content{}, badFilter("The list can be sorted by name, state, seen, node or id.")
 	}

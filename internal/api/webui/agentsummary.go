@@ -56,6 +56,14 @@ type fileChange struct {
 	File, Event, Open string
 }
 
+// urgency ranks changes by their level, and within a level puts files such as /etc/passwd first.
+func (c fileChange) urgency() int {
+	if alertsearch.IsSensitive(c.File) {
+		return 2*c.Level + 1
+	}
+	return 2 * c.Level
+}
+
 // blindCard lists what an agent doesn't report.
 type blindCard struct {
 	Kinds    []coverage.Sight
@@ -134,13 +142,13 @@ func (h *Handler) fileChangesOf(r *request, a agentItem) (c filesCard) {
 	if c.Changes, err = h.findAlerts(r, f, q); err != nil {
 		return filesCard{Unknown: h.whyUnknown(err)}
 	}
-	highestFirst := func(a, b alertsearch.Row) int { return b.Level - a.Level }
-	rows := slices.SortedStableFunc(slices.Values(c.Changes.Rows), highestFirst)
-	for _, row := range rows[:min(len(rows), rowsInCard)] {
+	for _, row := range c.Changes.Rows {
 		values := alertValues(row.JSON)
 		file := cmp.Or(cmp.Or(values["syscheck.path"]...), alertTitle(&row))
 		c.Rows = append(c.Rows, fileChange{row, file, cmp.Or(values["syscheck.event"]...), f.Open(&row)})
 	}
+	slices.SortStableFunc(c.Rows, func(a, b fileChange) int { return b.urgency() - a.urgency() })
+	c.Rows = c.Rows[:min(len(c.Rows), rowsInCard)]
 	if len(c.Rows) > 0 {
 		return c
 	}

@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"strings"
 	"sync"
-	"time"
 
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/analysis/event"
@@ -123,9 +122,11 @@ func accountsOf(values map[string][]string) (found []string) {
 // the same time, so that slow ones delay the page by two seconds at most.
 func (h *Handler) searchAround(r *request, f *alertFilter, p *alertPage) error {
 	a := &p.Alert.Row
+	f = new(*f) // the alert's thread keeps the default period
+	f.useInboxPeriod()
 	q := f.query()
 	if !p.IsUpdate || !f.now.IsZero() {
-		q.Now = cmp.Or(f.now, time.Now().UTC().Truncate(time.Millisecond))
+		q.Now = cmp.Or(f.now, searchTime())
 		p.Related = []*timeline{newTimeline(a, "On "+agentName(a), agentCondition(a))}
 		if source := p.Source(); source != "" {
 			p.Related = append(p.Related, newTimeline(a, "From "+source, alertquery.Term("srcip", source)))

@@ -180,7 +180,11 @@ func (f *alertFilter) query() alertsearch.Query {
 	q.Bars = chartBars
 	switch {
 	case f.View == groupsView:
-		q.Groups = f.limit
+		if f.IsInbox {
+			q.Fold = &alertsearch.Fold{Rows: f.limit}
+		} else {
+			q.Groups = f.limit
+		}
 		if !f.Archives {
 			q.State = cmp.Or(f.State, inbox.All)
 		}

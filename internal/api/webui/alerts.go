@@ -25,12 +25,7 @@ func (h *Handler) alerts(r *request) (content, error) {
 	f.useInboxPeriod()
 	page := &alertsPage{Filter: f, Did: confirmation(r)}
 	if f.Mistake == nil {
-		q := f.query()
-		if f.IsInbox {
-			q.Groups = 0
-			q.Fold = &alertsearch.Fold{Rows: f.limit}
-		}
-		if page.List, err = h.findAlerts(r, f, q); err != nil {
+		if page.List, err = h.findAlerts(r, f, f.query()); err != nil {
 			return content{}, err
 		}
 		page.List.ShowAgent, page.List.ShowRuleAndGroups = true, true

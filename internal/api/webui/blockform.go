@@ -22,6 +22,9 @@ const (
 	agentsTarget = "agents:" // and ids, separated by commas
 )
 
+// invalidRequest is the code of the API's refusal of a request that doesn't fit its schema.
+const invalidRequest errcode.Code = 0
+
 // maxNamedTargets is the number of agents that a target's label names.
 const maxNamedTargets = 3
 
@@ -56,7 +59,7 @@ func (h *Handler) newBlock(r *request) (content, error) {
 	}
 	var answer struct{ Data block.Block }
 	err := h.do(r, http.MethodPost, "/blocks", must(json.Marshal(blockRequest(r.PostForm))), &answer)
-	mistakes := []errcode.Code{0, errcode.InvalidBlock, errcode.AddressNotBlocked, errcode.UnknownAgent, errcode.GroupAbsent} // 0 violates the contract
+	mistakes := []errcode.Code{invalidRequest, errcode.InvalidBlock, errcode.AddressNotBlocked, errcode.UnknownAgent, errcode.GroupAbsent}
 	switch f, _ := errcode.As(err); {
 	case f == nil:
 		return content{redirect: address(blockView{&answer.Data}.Path(), url.Values{}, "back", backOf(r.PostForm))}, err
@@ -65,7 +68,7 @@ func (h *Handler) newBlock(r *request) (content, error) {
 	case slices.Contains(mistakes, f.Code):
 		return h.blockForm(r, r.PostForm, sentence(f.Message())), nil
 	}
-	return content{}, err // it may have been saved, as before a timeout
+	return content{}, err // after a timeout, for example, the block may exist
 }
 
 // oneLine returns a text as one printable line of at most limit characters.
@@ -129,7 +132,8 @@ func (h *Handler) agentTargets(r *request, words []string) []option {
 	if err := h.get(r, "/agents?select=name&agents_list="+strings.Join(ids, ","), &found); err == nil && len(found.Data.Items) > 0 {
 		ids, names = nil, nil
 		for _, a := range found.Data.Items {
-			ids, names = append(ids, a.ID), append(names, a.Name)
+			ids = append(ids, a.ID)
+			names = append(names, a.Name)
 		}
 	}
 	label := strings.Join(names[:min(len(names), maxNamedTargets)], ", ")

@@ -16,7 +16,7 @@ const blocksPath = prefix + "blocks"
 func blockTabs(path string) []tab {
 	return []tab{
 		{link{"Blocks", blocksPath}, path == blocksPath},
-		{link{"Trusted addresses", prefix + "trusted"}, path != blocksPath},
+		{link{"Trusted addresses", trustedPath}, path == trustedPath},
 	}
 }
 
@@ -153,7 +153,7 @@ func (h *Handler) block(r *request) (content, error) {
 }
 
 func (h *Handler) liftBlock(r *request) (content, error) {
-	target := "/blocks/" + url.PathEscape(r.PathValue("id"))
-	err := h.do(r, http.MethodDelete, target, nil, nil)
-	return content{redirect: address("/page"+target, url.Values{}, "back", backOf(r.PostForm))}, err
+	id := url.PathEscape(r.PathValue("id"))
+	err := h.do(r, http.MethodDelete, "/blocks/"+id, nil, nil)
+	return content{redirect: address(blocksPath+"/"+id, url.Values{}, "back", backOf(r.PostForm))}, err
 }

@@ -23,6 +23,10 @@ const (
 	hostKind    entityKind = "host"
 )
 
+// responses selects the agents' reports of active responses. An address's view leaves them out: after
+// a block, the address would otherwise seem to have just been on every host.
+const responses = "rule.groups:active_response"
+
 // entity is an address, an account or a host.
 type entity struct {
 	Kind      entityKind
@@ -40,6 +44,8 @@ type entityPage struct {
 	Blocks       []blockView // of an address
 	BlocksNote   string      // why they are unknown
 	SourcesPath  string      // of a device
+
+	ResponsesPath string // of an address; lists the alerts that its view leaves out
 }
 
 func (h *Handler) addressView(r *request) (content, error) {
@@ -48,10 +54,12 @@ func (h *Handler) addressView(r *request) (content, error) {
 		return content{}, badFilter("The parameter “ip” must be an IP address, such as 203.0.113.7.")
 	}
 	ip := parsed.String()
-	p, err := h.newEntityPage(r, entity{addressKind, ip, alertquery.IP + ":" + alertquery.Quote(ip), addressPath(ip)})
+	named := alertquery.IP + ":" + alertquery.Quote(ip)
+	p, err := h.newEntityPage(r, entity{addressKind, ip, named + " not " + responses, addressPath(ip)})
 	if err != nil {
 		return content{}, err
 	}
+	p.ResponsesPath = searchPath(alertquery.All(named, responses))
 	p.Block = p.BlockPath(ip)
 	p.Trust = r.trustPath(ip, p.path)
 	p.Blocks, err = h.activeBlocks(r, ip)

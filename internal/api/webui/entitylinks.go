@@ -105,5 +105,5 @@ func (r *request) trustPath(ip, back string) string {
 	if !editapi.MayTrust(r.who.Permissions) {
 		return ""
 	}
-	return prefix + "trusted/new?" + url.Values{"ip": {ip}, "back": {back}}.Encode()
+	return trustedPath + "/new?" + url.Values{"ip": {ip}, "back": {back}}.Encode()
 }

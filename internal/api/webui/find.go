@@ -64,7 +64,8 @@ func (h *Handler) find(r *request) (content, error) {
 	if i := slices.IndexFunc(p.Hosts, isExact); i >= 0 && !slices.ContainsFunc(p.Accounts, isExact) {
 		return content{redirect: p.Hosts[i].Path}, nil
 	}
-	p.Hosts, p.Accounts = p.shortest(p.Hosts), p.shortest(p.Accounts)
+	p.Hosts = p.shortest(p.Hosts)
+	p.Accounts = p.shortest(p.Accounts)
 	return content{template: "find", title: "Find " + text, data: p, still: true}, nil
 }
 

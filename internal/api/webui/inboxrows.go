@@ -17,10 +17,11 @@ import (
 
 // A row shows this many of each kind at once. It unfolds to stepsUnfolded steps.
 const (
-	hostsInRow    = 3
-	outliersInRow = 3
-	stepsInRow    = 10
-	stepsUnfolded = 50
+	hostsInRow     = 3
+	outliersInRow  = 3
+	addressesInRow = 3
+	stepsInRow     = 10
+	stepsUnfolded  = 50
 )
 
 // openRows is openRowsFor with all alerts.
@@ -88,7 +89,7 @@ func (l *alertList) InboxRows() (rows []inboxRow) {
 	return rows
 }
 
-// RowSummary says how many rows and alerts the inbox has.
+// RowSummary says how many rows and alerts the inbox has. For other lists it is the Summary.
 func (l *alertList) RowSummary() string {
 	if l.Folded == nil || l.Folded.Total == 0 && !l.Complete() {
 		return l.Summary()
@@ -147,6 +148,14 @@ func (r inboxRow) FirstHosts() []string {
 
 // OtherHosts returns the number of hosts that FirstHosts leaves out.
 func (r inboxRow) OtherHosts() int { return len(r.Hosts) - len(r.FirstHosts()) }
+
+// FirstAddresses returns the addresses that the row names. An incident names all, so that each can be blocked.
+func (r inboxRow) FirstAddresses() []string {
+	if r.IsIncident() {
+		return r.Addresses
+	}
+	return r.Addresses[:min(len(r.Addresses), addressesInRow)]
+}
 
 // BlockPath returns the URL of the form that blocks an incident's public address. It is empty for
 // other addresses, and if the user may not block.
@@ -238,7 +247,7 @@ func (r inboxRow) Clock(t time.Time) template.HTML {
 // HasMoreOutliers reports whether the row may have further outliers than it lists.
 func (r inboxRow) HasMoreOutliers() bool { return len(r.Outlier) == alertsearch.MaxOutliers }
 
-// StateNotes returns the notes that a brief list can't do without: those that say that it has closed alerts too.
+// StateNotes returns the warnings that the list may include closed alerts. Even a brief list shows them.
 func (l *alertList) StateNotes() []string {
 	return slices.DeleteFunc(slices.Clone(l.Notes), func(note string) bool { return !strings.Contains(note, "inbox") })
 }

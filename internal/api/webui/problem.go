@@ -23,7 +23,7 @@ var errStaleForm = &problem{http.StatusForbidden, "Nothing was changed.",
 	"The form was out of date or came from another site. Go back, reload the page and try again."}
 
 func notFound(*request) (content, error) {
-	return content{}, &problem{http.StatusNotFound, "There is no such page.", "Check the address, or choose a page above."}
+	return content{}, &problem{http.StatusNotFound, "There is no such page.", "Check the address, or choose a view in the menu."}
 }
 
 // denied returns the error for a user who lacks permission to see something. The parameter
@@ -50,7 +50,7 @@ func (h *Handler) explain(err error) *problem {
 	case f.Code == errcode.MasterChanged:
 		return &problem{http.StatusServiceUnavailable, "The master has changed.", "Try again in a few seconds."}
 	case f.Code == errcode.APITimeout:
-		return &problem{http.StatusServiceUnavailable, "A node didn’t answer in time.", "The overview shows which nodes answer."}
+		return &problem{http.StatusServiceUnavailable, "A node didn’t answer in time.", "The view Nodes shows which ones answer."}
 	case f.Code == errcode.PermissionDenied:
 		return &problem{http.StatusForbidden, "You don’t have the permission for this.", "Ask an administrator for a role that allows it. " + f.Error()}
 	case f.Class == errcode.ClassNotFound:

@@ -59,7 +59,7 @@ func (h *Handler) newTrusted(r *request) (content, error) {
 		body := must(json.Marshal(map[string]string{"ip": form.IP, "reason": form.Reason}))
 		err := h.do(r, http.MethodPost, "/trusted-addresses", body, nil)
 		refusal, _ := errcode.As(err)
-		if refusal == nil || refusal.Code != errcode.InvalidTrust && refusal.Code != 0 { // 0 violates the contract
+		if refusal == nil || refusal.Code != errcode.InvalidTrust && refusal.Code != invalidRequest {
 			return content{redirect: trustedPath + "?done=added"}, err
 		}
 		form.Refusal = sentence(refusal.Message())
