@@ -149,7 +149,7 @@ const layoutProblems = `(dark) => {
 	}
 	const ids = [...document.querySelectorAll('[id]')].map((element) => element.id);
 	if (new Set(ids).size < ids.length) problems.push('an id appears twice');
-	const isList = !document.querySelector('main :is(.opened, .paper, .manual, .form, .host-cards, .task)');
+	const isList = !document.querySelector('main :is(.opened, .paper, .manual, .form, .host-cards, .task, .source, #filters[open])');
 	const firstRow = document.querySelector('main :is(tbody > tr, .items > li)');
 	if (innerWidth === 1280 && isList && firstRow) {
 		const boxOf = (element) => element.getBoundingClientRect();

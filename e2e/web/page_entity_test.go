@@ -30,7 +30,7 @@ func testEntities(t *testing.T, s *site, admin *siteUser) {
 	}
 	expectView(t, admin.get("/page/address?ip=web-01"), 400, "must be an IP address")
 	expectView(t, admin.get("/page/account?name="+url.QueryEscape(hostile)), 200, hostile, "Nothing was found")
-	expectView(t, admin.get("/page/host?name=WEB-01"), 200, "web-01 needs attention. It has open alerts.", "web-01 is active", "What to patch", "Scanning for vulnerabilities is off",
+	expectView(t, admin.get("/page/host?name=WEB-01"), 200, "web-01 needs you now. It is part of an open incident.", "web-01 is active", "What to patch", "Scanning for vulnerabilities is off",
 		"web-01 has reported no watched files", "web-01 has reported no policies", "Alerts 63")
 	expectView(t, admin.get("/page/agents/002"), 200, "db-01 needs you now.")
 	expectView(t, admin.get("/page/agents/003"), 200, "desk-003 needs attention. desk-003 has never connected.")
