@@ -31,10 +31,10 @@ func testEntities(t *testing.T, s *site, admin *siteUser) {
 	expectView(t, admin.get("/page/address?ip=web-01"), 400, "must be an IP address")
 	expectView(t, admin.get("/page/account?name="+url.QueryEscape(hostile)), 200, hostile, "Nothing was found")
 	expectView(t, admin.get("/page/host?name=WEB-01"), 200, "web-01 needs you now. It is part of an open incident.", "web-01 is active", "What to patch", "Scanning for vulnerabilities is off",
-		"web-01 has reported no watched files", "web-01 has reported no policies", "Alerts 63")
+		"web-01 has reported no watched files", "web-01 has reported no policies", "0 high, 62 medium")
 	expectView(t, admin.get("/page/agents/002"), 200, "db-01 needs you now.")
 	expectView(t, admin.get("/page/agents/003"), 200, "desk-003 needs attention. desk-003 has never connected.")
-	expectView(t, admin.get("/page/agents/002/timeline"), 200, "Timeline of db-01", "Alerts 2", "203.0.113.77 Block")
+	expectView(t, admin.get("/page/agents/002/timeline"), 200, "Timeline of db-01", "1 high, 1 medium", "203.0.113.77 Block")
 	for text, want := range map[string]string{
 		"203.0.113.77": "Outside address", "2": "db-01 is active", "db-01": "db-01 is active", "desk-04": "desk-045",
 		"198.51.100.0/24": "61 alerts", "cve-2024-3094": "CVE-2024-3094", "nothing": "No such host or account", "": "Type an address",
