@@ -24,8 +24,9 @@ const (
 )
 
 // responses selects the agents' reports of active responses. An address's view leaves them out: after
-// a block, the address would otherwise seem to have just been on every host.
-const responses = "rule.groups:active_response"
+// a block, the address would otherwise seem to have just been on every host. The shipped rules and Wazuh's
+// have the same ids, which are quicker to test than the rules' group.
+const responses = "rule:600..658"
 
 // entity is an address, an account or a host.
 type entity struct {

@@ -16,6 +16,7 @@ type involvement struct {
 	Others    *alertList // only the entity's alerts; may be nil
 	More      string     // the URL of all rows, if Others lacks some
 	IsUnknown bool       // some alerts weren't searched
+	Resume    string     // the URL that continues an unfinished search; otherwise empty
 	Did       string     // confirms the action that has led here
 }
 
@@ -35,6 +36,9 @@ func (h *Handler) involvementOf(r *request, a *activity) *involvement {
 			list := h.openRowsFor(r, query, level, limit)
 			if list == nil || list.Done || time.Now().After(deadline) {
 				v.IsUnknown = v.IsUnknown || list == nil || !list.Complete()
+				if list != nil && !list.Done {
+					v.Resume = address(r.URL.EscapedPath(), r.URL.Query(), "did", "")
+				}
 				return list
 			}
 		}

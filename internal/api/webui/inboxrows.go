@@ -249,5 +249,5 @@ func (r inboxRow) HasMoreOutliers() bool { return len(r.Outlier) == alertsearch.
 
 // StateNotes returns the warnings that the list may include closed alerts. Even a brief list shows them.
 func (l *alertList) StateNotes() []string {
-	return slices.DeleteFunc(slices.Clone(l.Notes), func(note string) bool { return !strings.Contains(note, "inbox") })
+	return slices.DeleteFunc(slices.Clone(l.Notes), func(note string) bool { return !alertsearch.DoubtsState(note) })
 }

@@ -20,13 +20,15 @@ type openAlerts struct {
 	Advice   event.Advice // about the first high row
 
 	highRows, rows int
+	incidents      int // among the high rows
 	alerts         int
 	highHosts      []string // the most urgent first
 	highSince      time.Time
 	others         []cardItem // the first rows that aren't high
 	otherHosts     []string   // nil unless others has all such rows
 
-	lacks       []string // why the answer may be wrong
+	lacks       []string  // why the answer may be wrong
+	since       time.Time // older alerts weren't searched; zero if there are none
 	isSearching bool
 	percent     int // of the search
 	took        time.Duration
@@ -45,6 +47,9 @@ func (h *Handler) openAlerts(r *request) *openAlerts {
 	}
 	if list.Folded == nil {
 		return o
+	}
+	if list.Folded.HasOlder {
+		o.since = list.Since
 	}
 	o.rows = list.Folded.Total
 	o.alerts = list.Folded.Alerts
@@ -89,6 +94,9 @@ func (o *openAlerts) setHigh(list *alertList, rows []alertsearch.InboxRow) {
 	o.highSince = rows[0].First
 	for _, row := range rows {
 		o.highHosts = distinct.Append(o.highHosts, row.Hosts...)
+		if row.Kind == alertsearch.IncidentRow {
+			o.incidents++
+		}
 		if row.First.Before(o.highSince) {
 			o.highSince = row.First
 		}
@@ -114,3 +122,20 @@ func (o *openAlerts) Wait() time.Duration {
 }
 
 func (o *openAlerts) isComplete() bool { return len(o.lacks) == 0 && !o.isSearching }
+
+// describeHigh begins a sentence that o.highSince ends.
+func (o *openAlerts) describeHigh() string {
+	one, many := "incident", "incidents"
+	if o.incidents < o.highRows {
+		one, many = "row of high alerts", "rows of high alerts"
+	}
+	return plural(o.highRows, "One "+one+" is open. It began", capitalise(spelled(o.highRows))+" "+many+" are open. The oldest began")
+}
+
+// noneOpen says that no alert of a kind is open, as far back as the search has reached.
+func (o *openAlerts) noneOpen(kind string) string {
+	if o.since.IsZero() {
+		return "No " + kind + " is open."
+	}
+	return "No " + kind + " since " + o.since.UTC().Format("2 January 2006") + " is open. Older ones have left the nodes, and weren’t searched."
+}

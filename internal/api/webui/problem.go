@@ -52,7 +52,7 @@ func (h *Handler) explain(err error) *problem {
 	case f.Code == errcode.APITimeout:
 		return &problem{http.StatusServiceUnavailable, "A node didn’t answer in time.", "The view Nodes shows which ones answer."}
 	case f.Code == errcode.PermissionDenied:
-		return &problem{http.StatusForbidden, "You don’t have the permission for this.", "Ask an administrator for a role that allows it. " + f.Error()}
+		return &problem{http.StatusForbidden, "You don’t have the permission for this.", "Ask an administrator for a role that allows it. " + f.Message()}
 	case f.Class == errcode.ClassNotFound:
 		return &problem{http.StatusNotFound, "This doesn’t exist.", f.Error()}
 	case f.Class == errcode.ClassBadRequest:

@@ -33,10 +33,10 @@ func (s safety) verdict() verdict {
 	v := verdict{Tone: first.tone, Title: first.headline + ".", Short: first.headline}
 	var remarks []string
 	if s.open.highRows > 0 {
-		v.Lead = plural(s.open.highRows, "One incident is open. It began", capitalise(spelled(s.open.highRows))+" incidents are open. The oldest began")
+		v.Lead = s.open.describeHigh()
 		v.Time = s.open.highSince
 	} else if s.open.isComplete() && s.isWatching() {
-		remarks = append(remarks, "No high alert is open.")
+		remarks = append(remarks, s.open.noneOpen("high alert"))
 	}
 	for _, c := range concerns[1:min(len(concerns), 1+maxRemarks)] {
 		remarks = append(remarks, c.remark)
@@ -67,7 +67,10 @@ func (s safety) concerns() (all []concern) {
 		add(e.Value > 0, warn, subject(hostNames(e.First), e.Hosts, "needs", "need")+" patching", countHosts(e.Hosts, "needs", "need")+" patching.")
 		add(silent > 0, warn, subject(hostNames(h.Sight.First), silent, "is", "are")+" silent", countHosts(silent, "is", "are")+" silent.")
 	}
-	waiting := count(o.rows-o.highRows, "thing waits", "things wait") + " in the inbox"
+	waiting := "The inbox has " + count(o.rows-o.highRows, "open row", "open rows")
+	if o.highRows > 0 {
+		waiting = "The inbox has " + count(o.rows-o.highRows, "further row", "further rows")
+	}
 	if len(o.otherHosts) > 0 {
 		add(true, warn, subject(o.otherHosts, len(o.otherHosts), "has", "have")+" open alerts", waiting+".")
 	} else {
@@ -109,7 +112,7 @@ func (s safety) nothingWatched() string {
 }
 
 func (s safety) allClear() verdict {
-	text := "No alert is open. " + countHosts(s.hosts.Watched, "is", "are") + " watched, and any blind spot is accepted."
+	text := s.open.noneOpen("alert") + " " + countHosts(s.hosts.Watched, "is", "are") + " watched, and any blind spot is accepted."
 	if checks := s.hosts.Checks; checks.Value > 0 {
 		text += " When you have time, look at the " + count(checks.Value, "failing check", "failing checks") + "."
 	}

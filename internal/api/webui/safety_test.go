@@ -33,7 +33,7 @@ func TestSafety_IsGreenOnlyWithoutAnyConcern(t *testing.T) {
 		},
 		"warn web-01 is silent.":            func(s *safety) { s.hosts.Sight.Disconnected, s.hosts.Sight.Blind, s.hosts.Sight.First = 1, 1, named },
 		"warn gate has open alerts.":        func(s *safety) { s.open.rows, s.open.otherHosts = 1, []string{"gate"} },
-		"warn 9 things wait in the inbox.":  func(s *safety) { s.open.rows = 9 },
+		"warn The inbox has 9 open rows.":   func(s *safety) { s.open.rows = 9 },
 		"warn 3 hosts are half blind.":      func(s *safety) { s.hosts.Sight.Blind = 3 },
 		"warn The cluster needs attention.": func(s *safety) { s.cluster.Tone = warn },
 
@@ -62,9 +62,23 @@ func TestSafety_ClaimsNothingAboutUnseenAlerts(t *testing.T) {
 	if text := s.verdict().Text; text != "No high alert is open." {
 		t.Errorf("got %q", text)
 	}
+	s.open.since = time.Date(2030, 1, 24, 0, 0, 0, 0, time.UTC)
+	if text := s.verdict().Text; text != "No high alert since 24 January 2030 is open. Older ones have left the nodes, and weren’t searched." {
+		t.Errorf("got %q", text)
+	}
 	s.open.lacks = []string{"A node is away."}
 	if text := s.verdict().Text; text != "Some alerts can’t be seen." {
 		t.Errorf("got %q", text)
+	}
+}
+
+func TestSafety_CallsOnlyIncidentsSo(t *testing.T) {
+	for incidents, want := range map[int]string{1: "Two rows of high alerts are open. The oldest began", 2: "Two incidents are open. The oldest began"} {
+		s := safeFirm()
+		s.open.rows, s.open.highRows, s.open.incidents = 2, 2, incidents
+		if got := s.verdict().Lead; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 

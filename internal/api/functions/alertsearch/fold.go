@@ -46,6 +46,8 @@ type Folded struct {
 	Alerts  int        // the number of alerts in all rows
 	More    bool       // Fold.Rows has left out some, which aren't high
 	Settled Settled    // Result.Counts includes them
+
+	HasOlder bool // alerts before Result.Since have left the nodes, and weren't searched
 }
 
 // searchFolded is like searchInbox for a query with Fold. Each of its steps is a job on the nodes, so
@@ -77,6 +79,7 @@ func (c *Cluster) searchFolded(ctx context.Context, who User, q Query, view inbo
 		found.Gaps = append(slices.Clip(found.Gaps), Gap{Node: wholeCluster, Partial: true, Reason: tooManyGroups})
 	}
 	found.Folded = foldRows(groups, plan.cuts, fold, q.State == inbox.Open)
+	found.Folded.HasOlder = plan.skipsOlder
 	if q.State == "" || view.Failure != "" {
 		return found
 	}
@@ -101,10 +104,11 @@ type incidentSearch struct {
 	oldest    time.Time // of the nodes' files
 	isPruned  bool
 
-	progress float64
-	took     time.Duration
-	cuts     []cut
-	notes    []string
+	progress   float64
+	took       time.Duration
+	cuts       []cut
+	notes      []string
+	skipsOlder bool // see Folded.HasOlder
 }
 
 // run reports whether the nodes are done.
@@ -203,7 +207,8 @@ func (s *incidentSearch) start() string {
 	if !s.oldest.IsZero() && s.oldest.Before(start) {
 		start = s.oldest
 	}
-	if s.isPruned {
+	s.skipsOlder = s.isPruned
+	if s.skipsOlder {
 		s.notes = append(s.notes, "Alerts before "+minute(start)+" have left the nodes, and aren’t listed. To see them, search all time.")
 	}
 	return stamp(start.UnixMilli())

@@ -269,6 +269,21 @@ func TestFold_SaysThatTheBucketLinksNothing(t *testing.T) {
 	}
 }
 
+func TestFold_SaysThatItSkipsOldDaysOfTheBucket(t *testing.T) {
+	w := withBucket(t, newInboxWorld(t, "a"))
+	n := w.nodes[0]
+	w.upload(n, 40, "old")
+	w.upload(n, 0, "new")
+	q := Query{State: inbox.Open, Fold: &Fold{Rows: 10}}
+	if rows := w.ask(admin, q).Folded; rows.Alerts != 2 || rows.HasOlder {
+		t.Errorf("while the node has both days: %+v", rows)
+	}
+	w.prune(n, 40)
+	if rows := w.ask(admin, q).Folded; rows.Alerts != 1 || !rows.HasOlder {
+		t.Errorf("after it has deleted one: %+v", rows)
+	}
+}
+
 func TestFold_OneRuleIsOneRow(t *testing.T) {
 	w := newInboxWorld(t, "a")
 	modified := func(host int, path string) happening {

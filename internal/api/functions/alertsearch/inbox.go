@@ -41,7 +41,17 @@ func (q *Query) needsGroupStates() bool { return q.State == inbox.Taken || q.Sta
 
 const noStandings = "The master hasn’t said who has taken or closed these groups. "
 
-const listsClosed = " So closed alerts are listed too."
+// These end the notes that say that a search may have listed closed alerts as open.
+const (
+	listsClosed     = " So closed alerts are listed too."
+	forgetsClosings = " Alerts that were closed then count as open."
+	nodeListsClosed = " So its alerts count as open, and can’t be closed."
+)
+
+// DoubtsState reports whether a result's note says that some closed alerts count as open.
+func DoubtsState(note string) bool {
+	return IgnoresState(note) || strings.HasSuffix(note, forgetsClosings) || strings.HasSuffix(note, nodeListsClosed)
+}
 
 // IgnoresState reports whether a result's note says that the search had no inbox.
 func IgnoresState(note string) bool { return strings.HasSuffix(note, listsClosed) }
@@ -63,7 +73,7 @@ func (c *Cluster) searchInbox(ctx context.Context, who User, q Query, view inbox
 	found.Inbox = view.Version
 	for _, gap := range view.Gaps {
 		if gap.Affects(found.Since) {
-			found = found.withNote(gap.String() + " Alerts that were closed then count as open.")
+			found = found.withNote(gap.String() + forgetsClosings)
 		}
 	}
 	if !found.Done || len(found.Groups) == 0 || q.Fold != nil {

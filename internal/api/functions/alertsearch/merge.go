@@ -53,7 +53,7 @@ func merge(r *request, parts []part, unknown error) (out *Result, more wanted) {
 		}
 		if r.State != "" && !p.HasStates && p.Counts.Total()+len(p.Rows) > 0 {
 			name := cmp.Or(p.node.Name, "The reader of the bucket")
-			out.Notes = append(out.Notes, name+noStates+" So its alerts count as open, and can’t be closed.")
+			out.Notes = append(out.Notes, name+noStates+nodeListsClosed)
 		}
 		groups = append(groups, p.Groups)
 		for field, top := range p.Top[:min(len(p.Top), len(tops))] {
