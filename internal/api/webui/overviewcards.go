@@ -68,6 +68,9 @@ func alertsCard(o *openAlerts, daily *trendChart) figureCard {
 		c.addLack("The search goes on. It is at "+number(o.percent)+"\u00a0%.", "")
 	}
 	c.setValue(o.alerts, warn)
+	if o.hasRemarks { // nobody can mend a past outage, so it doesn't change the colour
+		c.addLack("The inbox says what this figure may lack.", alertsPath)
+	}
 	if o.highRows > 0 {
 		c.Tone = bad
 	}

@@ -29,6 +29,7 @@ type openAlerts struct {
 
 	lacks       []string  // why the answer may be wrong
 	since       time.Time // older alerts weren't searched; zero if there are none
+	hasRemarks  bool      // the search has further notes, such as about a past outage
 	isSearching bool
 	percent     int // of the search
 	took        time.Duration
@@ -41,6 +42,7 @@ func (h *Handler) openAlerts(r *request) *openAlerts {
 	}
 	o := &openAlerts{
 		lacks:       slices.Concat(describeGaps(list.Gaps, "alert"), list.StateNotes()),
+		hasRemarks:  len(list.Notes) > len(list.StateNotes()),
 		isSearching: !list.Done,
 		percent:     percent(list.Progress),
 		took:        list.Took,

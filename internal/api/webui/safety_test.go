@@ -82,6 +82,12 @@ func TestSafety_CallsOnlyIncidentsSo(t *testing.T) {
 	}
 }
 
+func TestAlertsCard_LeadsToTheNotesOfItsSearch(t *testing.T) {
+	if c := alertsCard(&openAlerts{hasRemarks: true}, nil); c.Tone != good || len(c.Lacks) != 1 || c.Lacks[0].Path != alertsPath {
+		t.Errorf("got %+v", c)
+	}
+}
+
 func TestFigureTrend_DoesNotCallMissingHostsProgress(t *testing.T) {
 	for want, points := range map[string][]posture.Point{
 		"The trend begins today":        {{Value: 3}},

@@ -25,7 +25,7 @@ const (
 var (
 	csrfField    = lazyregexp.New(`name="csrf" value="([^"]*)"`)
 	continueLink = lazyregexp.New(`href="([^"]*)">Continue the search`)
-	alertCount   = lazyregexp.New(`>Alerts</span> <b class="value"><a [^>]*>([\d,]+)`)
+	alertCount   = lazyregexp.New(`<dt>Alerts</dt> <dd><a [^>]*>([\d,]+)`)
 )
 
 // browser loads views of the web UI.

@@ -90,10 +90,15 @@ func (s *Store) setRowGroups(row *Row, present []string) {
 	}
 }
 
+// maxRememberedAgents bounds the answers of one kind that a scanner remembers.
+const maxRememberedAgents = 1 << 16
+
+func agentKey(id agent.ID, name agent.NameHash) uint64 { return uint64(name)<<32 | uint64(uint32(id)) }
+
 // agentSet remembers the answers of a slow test.
 type agentSet struct {
 	test     clearance
-	answers  map[uint64]bool    // by name and id
+	answers  map[uint64]bool    // by agentKey
 	bySource []alertquery.Truth // for the current block; Maybe if not asked yet
 }
 
@@ -111,13 +116,12 @@ func (s *agentSet) has(b *alertindex.Block, source int) bool {
 }
 
 func (s *agentSet) ask(id agent.ID, name agent.NameHash) bool {
-	const maxRemembered = 1 << 16
-	key := uint64(name)<<32 | uint64(uint32(id))
+	key := agentKey(id, name)
 	answer, isKnown := s.answers[key]
 	if isKnown {
 		return answer
 	}
-	if s.answers == nil || len(s.answers) == maxRemembered {
+	if s.answers == nil || len(s.answers) == maxRememberedAgents {
 		s.answers = map[uint64]bool{}
 	}
 	answer = s.test(id, name)

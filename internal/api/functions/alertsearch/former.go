@@ -97,17 +97,41 @@ func (s *scanner) noteDoubts() {
 		return
 	}
 	b := s.block
-	first, last := s.period()
-	noted := map[int]bool{}
-	for row := range b.Rows() {
-		source := b.Source(row)
-		isInPeriod := b.Kind(row) != alertindex.Damaged && first <= b.Time(row) && b.Time(row) <= last
-		if isInPeriod && s.isInDoubt.has(b, source) && !noted[source] {
-			noted[source] = true
-			name := agent.HashName(string(b.Name(source)))
-			s.doubts.Or(uint32(s.doubtsAbout(b.Agent(source), name)))
+	for source := range b.Sources() {
+		news := s.doubtsOf(source) &^ s.foundDoubts()
+		if news != 0 && s.hasRowOf(source) {
+			s.doubts.Or(uint32(news))
 		}
 	}
+}
+
+// doubtsOf is doubtsAbout for a source of the current block. That is slow, so it remembers the answers.
+func (s *scanner) doubtsOf(source int) doubts {
+	id := s.block.Agent(source)
+	name := agent.HashName(string(s.block.Name(source)))
+	key := agentKey(id, name)
+	found, isKnown := s.knownDoubts[key]
+	if isKnown {
+		return found
+	}
+	if s.knownDoubts == nil || len(s.knownDoubts) == maxRememberedAgents {
+		s.knownDoubts = map[uint64]doubts{}
+	}
+	found = s.doubtsAbout(id, name)
+	s.knownDoubts[key] = found
+	return found
+}
+
+// hasRowOf reports whether a source of the current block has an alert in the period.
+func (s *scanner) hasRowOf(source int) bool {
+	b := s.block
+	first, last := s.period()
+	for row := range b.Rows() {
+		if b.Source(row) == source && b.Kind(row) != alertindex.Damaged && first <= b.Time(row) && b.Time(row) <= last {
+			return true
+		}
+	}
+	return false
 }
 
 // findOlderDoubts adds the doubts about the blocks that the scan has skipped once its page was

@@ -30,19 +30,18 @@ type scanner struct {
 	rows      []int   // the matching rows, in descending order
 	isDamaged bool
 
-	isVisible agentSet
-	isInDoubt agentSet           // see filter.doubtsAbout
-	passes    []agentSet         // for each test that depends only on the agent
-	truths    []alertquery.Truth // by source or list
-	kinds     kindVerdicts
-	digits    []byte
-	states    rowStates
-	found     []blockValues // for each counted field
+	isVisible   agentSet
+	knownDoubts map[uint64]doubts  // by agentKey
+	passes      []agentSet         // for each test that depends only on the agent
+	truths      []alertquery.Truth // by source or list
+	kinds       kindVerdicts
+	digits      []byte
+	states      rowStates
+	found       []blockValues // for each counted field
 }
 
 func newScanner(f *filter, r *alertindex.Reader) *scanner {
 	s := &scanner{filter: f, node: f.node, reader: r, matcher: alertquery.NewMatcher(f.query), isVisible: agentSet{test: f.visible}}
-	s.isInDoubt.test = func(id agent.ID, name agent.NameHash) bool { return f.doubtsAbout(id, name) != 0 }
 	s.passes = make([]agentSet, len(s.matcher.Tests))
 	for i := range s.passes {
 		if t := &s.matcher.Tests[i]; t.Op == alertquery.InGroup {
@@ -80,7 +79,6 @@ func (s *scanner) begin(e alertindex.Extent, hasText bool) {
 	s.rows = s.rows[:0]
 	s.isDamaged = false
 	s.isVisible.nextBlock()
-	s.isInDoubt.nextBlock()
 	for i := range s.passes {
 		s.passes[i].nextBlock()
 	}
