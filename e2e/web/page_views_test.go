@@ -181,5 +181,5 @@ func TestPage_NewCluster(t *testing.T) {
 	t.Parallel()
 	admin := visit(t, apitest.Start(t, apitest.Options{Alone: true, FewRules: true}).Master(), apitest.Admin, apitest.AdminPassword)
 	expectView(t, admin.get("/page/agents"), 200, "No agent has enrolled yet", "testudo agents add")
-	expectView(t, admin.get("/page/alerts"), 200, "0 alerts of level 7", "No alerts of level 7", "!matches")
+	expectView(t, admin.get("/page/alerts"), 200, "0 alerts of level 7", "No alerts of level 7", "!No alert matches")
 }
