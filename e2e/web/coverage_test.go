@@ -30,7 +30,7 @@ detection: {shell: {Image: /bin/odd-shell}, condition: shell}
 func TestCoverage_AcrossAFailover(t *testing.T) {
 	t.Parallel()
 	c := e2e.StartElectionWith(t, apitest.Options{
-		Eligible: 3, FewRules: true,
+		Eligible: 3, BaseRules: true,
 		Prepare: func(n *apitest.Node) {
 			withAgents(3)(n)
 			n.Write("etc/rules/local_rules.xml", `<group name="a,"><rule id="100900" level="3"><match>door</match><description>a</description></rule></group>`)

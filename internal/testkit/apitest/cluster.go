@@ -55,6 +55,8 @@ type Options struct {
 	Newest bool
 	// FewRules applies long.SampleRuleset, for tests that don't depend on the shipped rules.
 	FewRules bool
+	// BaseRules applies long.BaseRuleset, for tests that depend on the absence of the other rules.
+	BaseRules bool
 	// LogFile makes each node also write logs/cluster.log, which the API then shows.
 	LogFile bool
 	// Prepare, if not nil, may change a node's files before its first start.
@@ -134,6 +136,9 @@ func (c *Cluster) newNode(name, dir string) *Node {
 	}
 	if c.options.FewRules {
 		spec.Ruleset = long.SampleRuleset
+	}
+	if c.options.BaseRules {
+		spec.Ruleset = long.BaseRuleset
 	}
 	if _, err := home.Init(dir, spec, false); err != nil {
 		c.t.Fatal(err)

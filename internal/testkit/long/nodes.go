@@ -10,7 +10,10 @@ import (
 // SampleRuleset is a value for home.Spec.Ruleset. It selects only the base rules and decoders,
 // because writing and compiling the others takes most of a node's start-up time. With
 // TESTUDO_LONG=1 it selects all files.
-func SampleRuleset(path string) bool { return Enabled() || strings.HasSuffix(path, "-base.xml") }
+func SampleRuleset(path string) bool { return Enabled() || BaseRuleset(path) }
+
+// BaseRuleset is like SampleRuleset, but never selects more.
+func BaseRuleset(path string) bool { return strings.HasSuffix(path, "-base.xml") }
 
 // UseMemory trades memory for time, unless TESTUDO_LONG=1 is set. It collects garbage less
 // often, and points TMPDIR at /dev/shm so that nothing waits for fsync. It leaves TMPDIR alone
