@@ -39,6 +39,10 @@ func (r Release) HasRulesetReload() bool { return r.Since(4, 13, 0) }
 // RefusesDottedNames reports whether a master refuses workers with a dot in their name.
 func (r Release) RefusesDottedNames() bool { return r.Since(4, 14, 6) }
 
+// HasLongGroupHashes reports whether the hash of an agent's groups has 32 digits. Testudo knows only
+// the hash with 8 (docs/reference/wazuh.md#releases-from-41410-on).
+func (r Release) HasLongGroupHashes() bool { return r.Since(4, 14, 10) }
+
 // LimitsMessages reports whether a node refuses messages and chunked payloads above 256
 // MiB.
 func (r Release) LimitsMessages() bool { return r.Since(4, 14, 5) }

@@ -112,6 +112,7 @@ func TestOpen_RefusesUnusableFiles(t *testing.T) {
 		text string
 	}{
 		{"newer", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '8'") }, ErrNewSchema, "version 8"},
+		{"of Wazuh 4.14.10", func(t *testing.T) string { return prepare(t, "UPDATE metadata SET value = '8'") }, ErrNewSchema, "convert it"},
 		{"other database", func(t *testing.T) string { return prepare(t, "DROP TABLE agent") }, ErrNotAgents, ""},
 		{"no database", func(t *testing.T) string {
 			path := filepath.Join(t.TempDir(), "global.db")

@@ -232,7 +232,8 @@ func (s *Store) homePath(name string) string {
 // withAdvice adds recovery advice to the error for a file that is too new or damaged.
 func withAdvice(err error) error {
 	if errors.Is(err, ErrNewSchema) {
-		return fmt.Errorf("%w; the file is unchanged. Use a later Testudo, or restore a backup from before the file's upgrade with 'testudo restore FILE'", err)
+		return fmt.Errorf("%w; the file is unchanged. If Wazuh 4.14.10 or later has written it, convert it (docs/coming-from-wazuh.md#move-from-41410-or-later). "+
+			"Otherwise use a later Testudo, or restore a backup from before the file's upgrade with 'testudo restore FILE'", err)
 	}
 	if sqlitedb.IsBroken(err) {
 		return fmt.Errorf("%w; restore a backup with 'testudo restore FILE' (backups are in backup/db), or move the file away: a worker refills its database from the master, and a master from etc/client.keys", err)

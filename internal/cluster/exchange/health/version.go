@@ -17,8 +17,9 @@ type VersionSnapshot struct {
 	HeldBackBy []member.Peer        `json:"version_held_back_by,omitempty"`
 	Rise       member.Rise          `json:"version_rise,omitzero"`
 
-	choice wazuhversion.Choice
-	older  []member.Peer // see member.Master.OlderWorkers
+	choice     wazuhversion.Choice
+	older      []member.Peer // see member.Master.OlderWorkers
+	longHashes []member.Peer // see member.Master.WorkersWithLongHashes
 }
 
 // Version returns the state of a node's version. master is nil on a worker.
@@ -27,6 +28,7 @@ func Version(c *wazuhversion.Chooser, master *member.Master) VersionSnapshot {
 	s := VersionSnapshot{Source: choice.Source, Stored: c.Stored.Get(), choice: choice}
 	if master != nil {
 		s.HeldBackBy, s.Rise, s.older = master.HeldBackBy(), master.PendingRise(), master.OlderWorkers()
+		s.longHashes = master.WorkersWithLongHashes()
 	}
 	return s
 }
@@ -68,7 +70,20 @@ func (s VersionSnapshot) findings() (list []Finding) {
 		text, remedy := member.DescribeOlder(listPeers(s.older), c.Presented)
 		list = append(list, MisfitFinding(wazuhversion.Misfit{Text: text, Remedy: remedy, Harmless: true}))
 	}
+	if len(s.longHashes) > 0 {
+		list = append(list, longHashesAt(listPeers(s.longHashes)))
+	}
 	return list
+}
+
+// longHashesAt returns the warning about Wazuh nodes that name the directories in var/multigroups
+// in another way than Testudo does.
+func longHashesAt(nodes string) Finding {
+	return MisfitFinding(wazuhversion.Misfit{
+		Text: "agents with several groups can miss changes of their groups' files, because Wazuh 4.14.10 and later " +
+			"name these files in another way than Testudo does: " + nodes,
+		Remedy: "give each agent only one group until all nodes run Testudo",
+	})
 }
 
 func heldBack(own wazuhversion.Release, by []member.Peer) Finding {

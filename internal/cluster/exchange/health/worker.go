@@ -190,6 +190,9 @@ func (w *Worker) Report() Report {
 			}))
 		}
 		w.addEnrolment(&r)
+		if s := w.calls.Master(); s != nil && !s.PeerIsTestudo() && s.Release().HasLongGroupHashes() {
+			r.add(longHashesAt(fmt.Sprintf("the master (%s)", s.Release())))
+		}
 	}
 	r.addConditions(w.cfg.Health.All(), onThisNode)
 	r.addComponents(w.cfg.Components)

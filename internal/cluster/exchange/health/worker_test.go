@@ -143,6 +143,22 @@ func TestWorker_AsksItsMaster(t *testing.T) {
 	})
 }
 
+func TestWorker_WarnsOfAWazuhMasterWithLongHashes(t *testing.T) {
+	for _, c := range []struct {
+		version        string
+		isWazuh, warns bool
+	}{{"4.14.9", true, false}, {"4.14.10", true, true}, {"4.14.10", false, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			w := worker(link{connected: time.Now()}, true, nil)
+			pairtest.ConnectAs(t, c.version, "w1", c.isWazuh, pairtest.Of(), pairtest.Of(w.Offer))
+			synctest.Wait()
+			if r := w.Report(); (finding{Warning, "the master (4.14.10)", 0, "", "only one group"}).in(r) != c.warns {
+				t.Errorf("%+v: %+v", c, r)
+			}
+		})
+	}
+}
+
 func TestMaster_AsksForConditions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		world, board := healthyWorld(), status.NewBoard()

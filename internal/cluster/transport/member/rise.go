@@ -55,8 +55,9 @@ type Peer struct {
 	Version wazuhversion.Release `json:"version"`
 	Absent  bool                 `json:"absent,omitempty"`
 
-	unsure bool      // it has just connected, and may still say that it adopts the master's version
-	counts time.Time // if connected, when it may begin to raise the master's version
+	isWazuh bool      // it is connected, and has had the time to say that it runs Testudo
+	unsure  bool      // it has just connected, and may still say that it adopts the master's version
+	counts  time.Time // if connected, when it may begin to raise the master's version
 	// restricted is set for a joined worker. It never raises the version, because that
 	// upgrades all nodes' databases for good.
 	restricted bool
@@ -87,6 +88,7 @@ func (m *Master) peers() (peers []Peer, followers []string) {
 		s := w.session
 		unsure := !s.PeerIsTestudo() && time.Since(w.connected) < introductionTime
 		p := Peer{Name: w.name, unsure: unsure, counts: w.connected, restricted: s.PeerIsRestricted()}
+		p.isWazuh = !s.PeerIsTestudo() && !unsure
 		if !w.isUpgraded && !isNew {
 			p.counts = p.counts.Add(probation)
 		}

@@ -37,6 +37,16 @@ func (m *Master) warnOfUntested(h session.Hello) {
 	}
 }
 
+// WorkersWithLongHashes returns the connected Wazuh workers whose release hashes an agent's groups
+// in another way than Testudo does.
+func (m *Master) WorkersWithLongHashes() []Peer {
+	if m.cfg.Chooser == nil {
+		return nil
+	}
+	peers, _ := m.peers()
+	return slices.DeleteFunc(peers, func(p Peer) bool { return !p.isWazuh || !p.Version.HasLongGroupHashes() })
+}
+
 // OlderWorkers returns the connected workers whose release is so old that they may refuse
 // agents which the master admits. A worker's settings can still allow those agents. The
 // oldest release comes first.

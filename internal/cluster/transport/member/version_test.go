@@ -94,6 +94,19 @@ func TestMaster_AcceptsEverySupportedRelease(t *testing.T) {
 	})
 }
 
+func TestMaster_NamesWazuhWorkersWithLongHashes(t *testing.T) {
+	inBubble(t, func(t *testing.T) {
+		w, _ := autoWorld(t, t.TempDir())
+		w.joinAs("short", "4.14.9")
+		w.joinAs("long", "4.14.10")
+		w.startChoosing("testudo", "4.14.12")
+		pass(time.Minute)
+		if got := w.WorkersWithLongHashes(); len(got) != 1 || got[0].Name != "long" {
+			t.Errorf("got %+v", got)
+		}
+	})
+}
+
 func TestMaster_OfANewHomeNamesOlderWorkers(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		dir := t.TempDir()
