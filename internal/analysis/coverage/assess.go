@@ -183,12 +183,18 @@ func (x *assessor) acceptances() []Acceptance {
 	})
 }
 
+// lacks reports whether the kind with an index in eventtype.Kinds applies to the host, but isn't covered.
+func (h *assessed) lacks(index int) bool {
+	return !h.states[index].IsCovered() && h.states[index] != NotApplicable
+}
+
+// page returns the hosts that the query selects, those with the most blind kinds first.
 func (x *assessor) page() (_ []Host, total int) {
 	lacked := slices.Index(eventtype.Kinds, x.query.Lacks)
 	var selected []*assessed
 	for i := range x.hosts {
 		h := &x.hosts[i]
-		if lacked < 0 || !h.states[lacked].IsCovered() && h.states[lacked] != NotApplicable {
+		if lacked < 0 || h.lacks(lacked) {
 			selected = append(selected, h)
 		}
 	}

@@ -3,11 +3,11 @@ package coverage
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"time"
 
 	"testudo/internal/analysis/coverage/eventtype"
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // This file words what many hosts have in common.
@@ -108,9 +108,9 @@ func (x *assessor) summarise(index int) Summary {
 }
 
 func (x *assessor) finding(b *batch, total int, object string) Finding {
-	text := fmt.Sprintf("%d of %s %s %s", b.hosts, count(total, "host"), agree(b.hosts, "reports", "report"), object)
+	text := fmt.Sprintf("%d of %s %s %s", b.hosts, terminal.Plural(total, "host"), agree(b.hosts, "reports", "report"), object)
 	if lost := b.lostRules(); lost > 0 {
-		text += ", so " + count(lost, "rule") + " can't fire there"
+		text += ", so " + terminal.Plural(lost, "rule") + " can't fire there"
 	}
 	f := Finding{Text: text + "."}
 	slices.SortStableFunc(b.causes, func(a, b *cause) int { return b.hosts - a.hosts })
@@ -121,12 +121,12 @@ func (x *assessor) finding(b *batch, total int, object string) Finding {
 }
 
 func (c *cause) text() string {
-	text := count(c.hosts, c.platform.Title()+" host")
+	text := terminal.Plural(c.hosts, c.platform.Title()+" host")
 	switch {
 	case c.fewest < c.most:
 		text += fmt.Sprintf(", %d to %d rules", c.fewest, c.most)
 	case c.most > 0:
-		text += ", " + count(c.most, "rule")
+		text += ", " + terminal.Plural(c.most, "rule")
 	}
 	text += ": " + c.detail + sharedNote(c.shared, c.kind)
 	since := timeOf(c.since).Format(time.DateTime) + " UTC"
@@ -162,7 +162,7 @@ func (x *assessor) unjudged() []Finding {
 		}
 		findings = append(findings, Finding{
 			Text: fmt.Sprintf("%d of %s %s events about %s that no rule can judge.",
-				hosts, count(len(x.Agents), "host"), agree(hosts, "sends", "send"), kind.Noun()),
+				hosts, terminal.Plural(len(x.Agents), "host"), agree(hosts, "sends", "send"), kind.Noun()),
 			Causes: []Cause{{Text: "No rule can alert on " + NameTypes(types) + ".", Step: RulesStep}},
 		})
 	}
@@ -186,8 +186,6 @@ func (x *assessor) notes() []string {
 	}
 	return notes
 }
-
-func count(n int, noun string) string { return strconv.Itoa(n) + " " + agree(n, noun, noun+"s") }
 
 func agree(n int, singular, plural string) string {
 	if n == 1 {

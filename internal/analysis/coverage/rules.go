@@ -67,7 +67,8 @@ func rulesOf(rules *rulemap.Map, kind eventtype.Kind, only eventtype.Platform, a
 			list[i].Reads = types[i].Names()
 			list[i].Platforms = append(list[i].Platforms, platform)
 			if a != nil && a.Unknown == "" {
-				list[i].CanFire = new(r.CanFire(situationOf(kind, a, a.Times.Set()).usable(rules)))
+				usable := situationOf(kind, a, a.Times.Set()).usable(rules)
+				list[i].CanFire = new(r.CanFire(usable))
 			}
 		}
 	}

@@ -90,11 +90,13 @@ func (v *verdict) countRules(ofSibling []rulemap.Rule) {
 			continue
 		}
 		v.lacking |= r.Types() &^ v.seen()
-		if _, isShared := slices.BinarySearchFunc(ofSibling, r.Index, func(r rulemap.Rule, index int) int { return r.Index - index }); isShared {
+		if _, isShared := slices.BinarySearchFunc(ofSibling, r.Index, compareIndex); isShared {
 			v.shared++
 		}
 	}
 }
+
+func compareIndex(r rulemap.Rule, index int) int { return r.Index - index }
 
 // sharedNote returns a sentence about rules that may still fire through another kind, or "".
 func sharedNote(rules int, kind eventtype.Kind) string {
@@ -138,12 +140,13 @@ func (v *verdict) explainLogins() reason {
 
 func (v *verdict) explainProcesses() reason {
 	hasSysmon := v.sent&eventtype.AllSysmon != 0
+	hasWideSysmon := v.hasSent(eventtype.Sysmon(10), eventtype.Sysmon(11), eventtype.Sysmon(13)) // access to processes, files, registry
 	switch {
 	case v.state == Reported && v.lost() == 0:
 		return reason{}
 	case v.state == Reported && v.platform == eventtype.Windows && !hasSysmon:
 		return noSysmon
-	case v.state == Reported && v.platform == eventtype.Windows && !v.hasSent(eventtype.Sysmon(10), eventtype.Sysmon(11), eventtype.Sysmon(13)):
+	case v.state == Reported && v.platform == eventtype.Windows && !hasWideSysmon:
 		return narrowSysmon
 	case v.state == Reported:
 		return fewTypes

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/coverage/eventtype"
+	"testudo/internal/platform/terminal"
 )
 
 // This file has the short texts that the command, the web UI and the report share.
@@ -20,7 +21,7 @@ func (t Tally) Sentence() string {
 	add(t.Blind, "has blind spots", "have blind spots")
 	add(t.Agents-t.Covered-t.Blind-t.Unknown, "has only accepted gaps", "have only accepted gaps")
 	add(t.Unknown, "is unknown", "are unknown")
-	return fmt.Sprintf("Of %s, %s.", count(t.Agents, "host"), enumerate(parts, len(parts)))
+	return fmt.Sprintf("Of %s, %s.", terminal.Plural(t.Agents, "host"), enumerate(parts, len(parts)))
 }
 
 // Share returns a text such as "3 of 10, 7 accepted", or "-" if the kind applies to no host.

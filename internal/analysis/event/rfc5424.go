@@ -31,7 +31,8 @@ func (h *Header) readUnversioned(text string) bool {
 
 func (h *Header) readAfterVersion(text string) bool {
 	s := scanner{text: text}
-	if !s.accept("-") && (!s.accept("####-##-##T") || !s.zonedTime()) || !s.accept(" ") {
+	hasStamp := s.accept("-") || s.accept("####-##-##T") && s.zonedTime()
+	if !hasStamp || !s.accept(" ") {
 		return false
 	}
 	var words [5]string

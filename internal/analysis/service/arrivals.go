@@ -13,7 +13,6 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
-	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/statefile"
@@ -96,19 +95,11 @@ func (s *Service) saveArrivals() {
 	if a.mustKeepFile || s.IsStalled() || slices.Equal(rows, a.saved) {
 		return
 	}
-	if err := s.writeArrivals(rows); err != nil {
+	content := savedArrivals{Version: arrivalsFile.Version, Rows: rows}
+	if err := saveInHome(s.c.Home, arrivalsFile, content); err != nil {
 		a.failures.Fail(s.log, slog.LevelWarn,
 			"Can't save which events the agents have sent; after a restart, coverage relies on the master's copy.", slog.Any("error", err))
 		return
 	}
 	a.saved = rows
-}
-
-func (s *Service) writeArrivals(rows []eventtype.Row) error {
-	home, err := confine.Open(s.c.Home)
-	if err != nil {
-		return err
-	}
-	defer home.Close()
-	return statefile.Save(home, arrivalsFile, savedArrivals{Version: arrivalsFile.Version, Rows: rows})
 }

@@ -18,7 +18,9 @@ func (s *Service) open(rules *ruleset.Ruleset) (err error) {
 	s.using.Lock()
 	defer s.using.Unlock()
 	options := s.engineOptions()
-	options.MemoryBytes, options.Share, options.IsShared = s.memoryBytes(), s.c.Share, s.c.IsShared
+	options.MemoryBytes = s.memoryBytes()
+	options.Share = s.c.Share
+	options.IsShared = s.c.IsShared
 	options.Logins = s.c.Logins
 	if s.c.Responses != nil {
 		options.Responds = s.c.Responses.Selects

@@ -42,7 +42,8 @@ func (s *Service) Run(ctx context.Context) (err error) {
 	defer func() {
 		s.using.Lock()
 		defer s.using.Unlock()
-		s.isOpen, err = false, errors.Join(err, s.close())
+		err = errors.Join(err, s.close())
+		s.isOpen = false
 	}()
 
 	if n := s.spool.Statistics().Waiting; n > 0 {

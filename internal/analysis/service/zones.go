@@ -33,7 +33,7 @@ type zoneState struct {
 func (s *Service) loadZones() *origin.Zones {
 	saved, err := statefile.LoadFrom(s.c.Home, zonesFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		s.log.Warn("Can't read the time zones of the logs; learning them again.", slog.Any("err", err))
+		s.log.Warn("Can't read the time zones of the logs; learning them again.", slog.Any("error", err))
 	}
 	s.zones.mustKeepFile = statefile.MustKeep(err)
 	s.zones.learned = new(origin.Zones)
@@ -56,21 +56,22 @@ func (s *Service) saveChangedZones() {
 		return
 	}
 	changes := z.learned.Changes()
-	if err := s.saveZones(); err != nil {
+	zones := z.learned.Save()
+	zones.Version = zonesFile.Version
+	if err := saveInHome(s.c.Home, zonesFile, zones); err != nil {
 		z.failures.Fail(s.log, slog.LevelWarn, "Can't save the time zones of the logs; a restart makes the node learn them again.",
-			slog.Any("err", err))
+			slog.Any("error", err))
 		return
 	}
 	z.saved = changes
 }
 
-func (s *Service) saveZones() error {
-	home, err := confine.Open(s.c.Home)
+// saveInHome replaces a state file below the directory home.
+func saveInHome[T any](home string, f statefile.File[T], value T) error {
+	dir, err := confine.Open(home)
 	if err != nil {
 		return err
 	}
-	defer home.Close()
-	zones := s.zones.learned.Save()
-	zones.Version = zonesFile.Version
-	return statefile.Save(home, zonesFile, zones)
+	defer dir.Close()
+	return statefile.Save(dir, f, value)
 }

@@ -134,11 +134,18 @@ func ruleTable(rules []coverage.Rule, width int) string {
 	}
 	rows := make([][]string, len(rules))
 	for i, r := range rules {
-		canFire := ""
-		if r.CanFire != nil {
-			canFire = map[bool]string{true: "yes", false: "no"}[*r.CanFire]
-		}
-		rows[i] = []string{string(r.Kind), strconv.Itoa(r.ID), strconv.Itoa(r.Level), canFire, r.Description, strings.Join(r.Reads, ", ")}
+		rows[i] = []string{string(r.Kind), strconv.Itoa(r.ID), strconv.Itoa(r.Level), yesOrNo(r.CanFire), r.Description, strings.Join(r.Reads, ", ")}
 	}
 	return fmt.Sprintf("%s%s.\n", command.SparseTable(columns, rows, width), terminal.Plural(len(rules), "rule"))
+}
+
+// yesOrNo returns "" for an unknown answer.
+func yesOrNo(answer *bool) string {
+	switch {
+	case answer == nil:
+		return ""
+	case *answer:
+		return "yes"
+	}
+	return "no"
 }

@@ -34,7 +34,10 @@ func (m *Master) acceptances(ctx context.Context) ([]coverage.Acceptance, error)
 		return all, err
 	}
 	groups, err := m.Agents.GroupNames()
-	return slices.DeleteFunc(all, func(a coverage.Acceptance) bool { return !slices.Contains(groups, a.Group) }), err
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(all, func(a coverage.Acceptance) bool { return !slices.Contains(groups, a.Group) }), nil
 }
 
 // accept stores an acceptance, in place of an earlier one for its group and kind.

@@ -89,10 +89,10 @@ func (m *Master) facts(ctx context.Context, p rbac.Permissions, group, word stri
 		return coverage.Facts{}, err
 	}
 	seesGroup := groupTest(p)
-	if group != "" && !seesGroup(group) {
-		return coverage.Facts{}, rbac.Denied("agent:group", group)
-	}
 	if group != "" {
+		if !seesGroup(group) {
+			return coverage.Facts{}, rbac.Denied("agent:group", group)
+		}
 		if err := m.checkGroup(group); err != nil {
 			return coverage.Facts{}, err
 		}

@@ -228,8 +228,13 @@ func (t *tree) checkRivals(e *entry) {
 // frequency rule other counts together.
 func (e *entry) countsAllOf(other *entry) bool {
 	a, b := e.Counts, other.Counts
-	return a != nil && a.Of == b.Of && !a.DistinctTargets && e.Level > 0 && !e.NoAlert && a.Timeframe >= b.Timeframe && (a.Global || !b.Global) &&
-		isSubset(a.Same, b.Same) && isSubset(a.Different, b.Different) && isSubset(other.parents, e.parents) && e.follows(other.claims)
+	if a == nil || a.Of != b.Of || a.DistinctTargets {
+		return false
+	}
+	canFire := e.Level > 0 && !e.NoAlert
+	reachesAsFar := a.Timeframe >= b.Timeframe && (a.Global || !b.Global)
+	comparesNoMore := isSubset(a.Same, b.Same) && isSubset(a.Different, b.Different)
+	return canFire && reachesAsFar && comparesNoMore && isSubset(other.parents, e.parents) && e.follows(other.claims)
 }
 
 func isSubset[T comparable](part, whole []T) bool {

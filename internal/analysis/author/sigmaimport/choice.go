@@ -76,12 +76,15 @@ func (r *Release) outlines(names []string) []sigma.Outline {
 // choose selects whole files: those with a selected rule, a filter or a mapping, those with a rule
 // that a selected correlation counts, and the licences.
 func (r *Release) choose(c Choice) *selection {
-	s, names := &selection{files: map[string][]byte{}, outlines: map[string]sigma.Outline{}}, sorted.Keys(r.files)
-	outlines, byReference := r.outlines(names), map[string][]int{}
+	s := &selection{files: map[string][]byte{}, outlines: map[string]sigma.Outline{}}
+	names := sorted.Keys(r.files)
+	outlines := r.outlines(names)
+	isChosen := func(rule *sigma.Rule) bool { return c.counter(rule, &s.notChosen) == nil }
+	byReference := map[string][]int{} // indexes of names
 	var pending []int
 	for i, o := range outlines {
 		for _, rule := range o.Rules {
-			for _, reference := range []string{rule.Sigma.UUID, strings.ToLower(rule.Name)} {
+			for _, reference := range references(rule) {
 				byReference[reference] = append(byReference[reference], i)
 			}
 		}
@@ -90,13 +93,13 @@ func (r *Release) choose(c Choice) *selection {
 			s.files[name] = r.files[name]
 		case o.Broken != nil && mayBeSigma(r.files[name]):
 			s.broken = append(s.broken, o.Broken)
-		case o.HasSupport || slices.ContainsFunc(o.Rules, func(rule *sigma.Rule) bool { return c.counter(rule, &s.notChosen) == nil }):
-			s.isUsable, pending = true, append(pending, i)
+		case o.HasSupport || slices.ContainsFunc(o.Rules, isChosen):
+			s.isUsable = true
+			pending = append(pending, i)
 		case len(o.Rules) == 0:
 			s.foreign++
 		}
 	}
-	delete(byReference, "")
 	for ; len(pending) > 0; pending = pending[1:] {
 		name := names[pending[0]]
 		s.files[name] = r.files[name]

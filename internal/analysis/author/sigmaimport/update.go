@@ -52,14 +52,15 @@ func (r *Release) Plan(o Options) (*Update, error) {
 		Dir: path.Join(layout.SigmaDir, o.Name), Skipped: r.skipped,
 		home: o.Home, choice: o.Choice, links: r.links, selection: r.choose(o.Choice),
 	}
-	err := u.checkUsable()
+	if err := u.checkUsable(); err != nil {
+		return nil, err
+	}
+	installed, err := readInstalled(u.home, u.Dir)
 	if err != nil {
 		return nil, err
 	}
+	u.installed = installed
 	u.Release = digestOf(r.files)
-	if u.installed, err = readInstalled(u.home, u.Dir); err != nil {
-		return nil, err
-	}
 	if !o.Replace && r.isUnrelated(u.installed) {
 		return nil, fmt.Errorf("%w in %s", ErrUnrelated, u.Dir)
 	}
@@ -139,12 +140,12 @@ func readInstalled(home confine.Dir, dir string) (map[string][]byte, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	old := newRelease()
-	if err == nil {
-		defer root.Close()
-		err = old.readDir(root.FS())
-	}
 	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", dir, err)
+	}
+	defer root.Close()
+	old := newRelease()
+	if err := old.readDir(root.FS()); err != nil {
 		return nil, fmt.Errorf("read %s: %w", dir, err)
 	}
 	return old.files, nil

@@ -51,7 +51,8 @@ func (x *Exception) prepareFilter() error {
 		if reference == "" {
 			return fmt.Errorf("a filter can't name the rule in %s:%d; give it an 'id'", r.File, r.Line)
 		}
-		x.filtered, seen = append(x.filtered, quoteYAML(reference)), append(seen, values)
+		x.filtered = append(x.filtered, quoteYAML(reference))
+		seen = append(seen, values)
 		x.affectSigma(r)
 	}
 	if c.Event.AgentID != event.NodeID {
@@ -72,13 +73,14 @@ func (x *Exception) prepareFilter() error {
 	}
 	used := map[string]bool{} // a key may occur only once in a selection
 	for _, f := range c.Fields {
-		v := fieldValue(f)
-		if !strings.HasPrefix(f.Name, "sigma.") {
-			if v.Unusable == "" {
-				v.condition, v.Unusable = filterCondition(f, seen, used)
-			}
-			x.Values = append(x.Values, v)
+		if strings.HasPrefix(f.Name, "sigma.") {
+			continue
 		}
+		v := fieldValue(f)
+		if v.Unusable == "" {
+			v.condition, v.Unusable = filterCondition(f, seen, used)
+		}
+		x.Values = append(x.Values, v)
 	}
 	return nil
 }

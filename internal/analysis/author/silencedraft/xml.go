@@ -145,15 +145,16 @@ func (x *Exception) addOrigin() {
 	a, e := x.cause.Recorded, x.cause.Event
 	x.Values = append(x.Values, senderValue(a, e))
 	v, hasHost := hostValue(a, e)
-	switch {
-	case hasHost && isInHostname(v, e):
-		v.condition = element("hostname", "", exactly(v.Text))
-		x.Values = append(x.Values, v)
-	case hasHost:
+	if hasHost {
 		v.condition = element("field", ` name="`+event.HostField+`"`, exactly(v.Text))
+		if isInHostname(v, e) {
+			v.condition = element("hostname", "", exactly(v.Text))
+		}
 		x.Values = append(x.Values, v)
 	}
-	if host := a.Predecoder.Hostname; host != "" && host == e.Hostname && host != v.Text && e.AgentID == event.NodeID {
+	host := a.Predecoder.Hostname
+	isTestable := host != "" && host == e.Hostname && e.AgentID == event.NodeID
+	if isTestable && host != v.Text {
 		x.Values = append(x.Values, Value{
 			Key: headerHostKey, Text: host, Query: alertquery.Term(headerHostKey, host), condition: element("hostname", "", exactly(host)),
 			Telling: !hasHost, // the machine's own line, in a file that may have those of others
@@ -170,7 +171,8 @@ func senderValue(a *explain.Recorded, e *event.Event) Value {
 	}
 	v := locationValue(a)
 	if d := a.Agentless; d != nil {
-		v.Text, v.Query = e.Location, alertquery.All(alertquery.Term("location", a.Location),
+		v.Text = e.Location
+		v.Query = alertquery.All(alertquery.Term("location", a.Location),
 			alertquery.Term("agentless.script", d.Script), alertquery.Term("agentless.user", d.User), alertquery.Term("agentless.host", d.Host))
 	}
 	v.condition = element("location", "", exactly(e.Location))
@@ -215,13 +217,16 @@ func (x *Exception) testInLog(v *Value, f explain.Field) {
 	if !c.IsReplayable() || !strings.HasSuffix(*c.Log, log) {
 		return
 	}
-	header, last := strings.TrimSuffix(*c.Log, log), string([]rune(f.Value)[len([]rune(f.Value))-1])
+	header := strings.TrimSuffix(*c.Log, log)
+	characters := []rune(f.Value)
+	last := string(characters[len(characters)-1])
 	for end := 1; end <= min(len(log), maxLogStart); end++ {
 		if !strings.HasSuffix(log[:end], f.Value) {
 			continue
 		}
-		// This occurrence is the field's source if the field changes with it.
-		if e, err := c.WithLog(header + log[:end] + last + log[end:]); err != nil || fieldOf(e, f.Name) != f.Value+last {
+		// Double the last character of this occurrence. It is the field's source if the field changes too.
+		changed, err := c.WithLog(header + log[:end] + last + log[end:])
+		if err != nil || fieldOf(changed, f.Name) != f.Value+last {
 			continue
 		}
 		start := log[:end] + nextWord.FindString(log[end:])
@@ -230,7 +235,8 @@ func (x *Exception) testInLog(v *Value, f explain.Field) {
 			pattern += `\z`
 		}
 		v.condition = element("regex", "", "^(?="+pattern+")") // a look-ahead, because a rule joins its <regex> elements
-		v.LogStart, v.Unusable = strings.TrimSpace(start), ""
+		v.LogStart = strings.TrimSpace(start)
+		v.Unusable = ""
 		v.Query = alertquery.All(alertquery.Term(f.Path, f.Value), "full_log:"+alertquery.Quote(v.LogStart))
 		return
 	}

@@ -22,7 +22,8 @@ func (w *Worker) share() {
 	k.forwarded.Event = w.event
 	k.forwarded.Delay = w.moment().Delay
 	k.record = k.forwarded.appendTo(k.record[:0])
-	k.forwarded, k.isForwarded = forwardedEvent{Counts: k.forwarded.Counts[:0]}, false
+	k.forwarded = forwardedEvent{Counts: k.forwarded.Counts[:0]}
+	k.isForwarded = false
 	if w.changes == nil {
 		w.engine.options.Share(k.record)
 	} else {

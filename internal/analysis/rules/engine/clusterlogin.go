@@ -62,7 +62,7 @@ func (w *recordWriter) verdict(n *scenario.Note) {
 func (r *recordReader) verdict() scenario.Note {
 	kind := r.number()
 	if kind < 0 || kind >= int(scenario.KindCount) {
-		r.rest, r.err = nil, errForwarded
+		r.fail()
 	}
 	n := scenario.Note{Kind: scenario.Kind(kind)}
 	n.Pause = int64(min(max(r.number(), 0), maxPause))

@@ -97,7 +97,8 @@ func (w *Worker) count(c *rule.Counts) bool {
 		w.login.productCount = max(w.login.productCount, k.seen)
 	}
 	if k.seen > 0 && w.shares(c) {
-		k.forwarded.Counts, k.isForwarded = append(k.forwarded.Counts, attempt{c.Rule.ID, complete}), true
+		k.forwarded.Counts = append(k.forwarded.Counts, attempt{c.Rule.ID, complete})
+		k.isForwarded = true
 	}
 	if !complete {
 		return false
@@ -186,7 +187,9 @@ func (w *Worker) rememberShared(r *rule.Rule) frequency.Event {
 			k.own = append(k.own, p)
 		}
 		if w.shares(c) {
-			k.forwarded.Rule, k.forwarded.HasRule, k.isForwarded = r.ID, true, true
+			k.forwarded.Rule = r.ID
+			k.forwarded.HasRule = true
+			k.isForwarded = true
 		}
 	}
 	if len(k.own)+len(k.global) == 0 {

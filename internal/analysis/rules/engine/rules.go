@@ -53,8 +53,10 @@ type removed struct {
 func (e *Engine) Use(r *ruleset.Ruleset) { e.use(Index(r)) }
 
 func (e *Engine) use(r Indexed) {
-	next, before := compile(r.set, r.roots), e.rules.Load()
-	next.frequencies, next.overCluster = e.memories.frequencies(r.set.Rules), make(map[int]*node)
+	before := e.rules.Load()
+	next := compile(r.set, r.roots)
+	next.frequencies = e.memories.frequencies(r.set.Rules)
+	next.overCluster = make(map[int]*node)
 	next.findOverCluster(next.roots)
 	next.scenarios = newScenarios(next.roots)
 	if before != nil {

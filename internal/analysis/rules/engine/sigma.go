@@ -147,8 +147,10 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 		r := w.rules.sigma.byKey[m.Key]
 		for i := 0; r != nil && i < len(r.Feeds); i++ { // r is nil if the sending node has other rules
 			hit, ok := w.hitOf(&r.Feeds[i], m.Fields)
-			if key := (sigmawindow.Hit{Key: hit.Key, Value: hit.Value}); ok && !k.done[key] {
-				k.done[key], all = true, append(all, pending{&r.Feeds[i], m, hit})
+			key := sigmawindow.Hit{Key: hit.Key, Value: hit.Value}
+			if ok && !k.done[key] {
+				k.done[key] = true
+				all = append(all, pending{&r.Feeds[i], m, hit})
 			}
 		}
 	}
@@ -161,7 +163,8 @@ func (w *Worker) correlate(k counting, matches []sigmaMatch) {
 		if slides {
 			p.hit.Evidence = strings.Clone(k.event.Full)
 		} else { // the alert comes later, and needs the whole event
-			p.hit.Evidence = string((&forwardedEvent{Event: k.event, Sigma: []sigmaMatch{p.match}}).appendTo(nil))
+			whole := forwardedEvent{Event: k.event, Sigma: []sigmaMatch{p.match}}
+			p.hit.Evidence = string(whole.appendTo(nil))
 		}
 		outcome, ended := w.addHit(&p.feed.To.Correlation.Rule, p.hit, k.delay)
 		switch {

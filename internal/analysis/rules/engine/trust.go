@@ -44,8 +44,10 @@ func newTrusted(from *ruleset.Ruleset) trusted {
 			continue
 		}
 		quiet := r.Rule
-		quiet.Level, quiet.NoAR = 0, true
-		quiet.AlwaysLog, quiet.Mail = false, false
+		quiet.Level = 0
+		quiet.NoAR = true
+		quiet.AlwaysLog = false
+		quiet.Mail = false
 		t.rules[i] = trustedRule{effect: effect, quiet: &quiet, countsApart: from.Rules.MixesSources(r)}
 	}
 	return t

@@ -40,7 +40,8 @@ func nameBeforeTag(line, relayed string) string {
 	head, hasColon := strings.CutSuffix(head, ":")
 	head, isApart := strings.CutSuffix(head, " ")
 	head, name := cutLastWord(head)
-	if mayBeZone := hasColon && !isApart && (!isASA || isZone(name)); mayBeZone {
+	mayBeZone := hasColon && !isApart && (!isASA || isZone(name))
+	if mayBeZone {
 		return ""
 	}
 	followsTime := head == ""

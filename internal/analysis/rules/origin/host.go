@@ -29,7 +29,8 @@ func Decide(e *event.Event, r *Record, isContained bool) {
 		own, fallback = ownNames(e)
 	}
 	header := hostName(e.HeaderHost)
-	if !isContained && !isHeaderCredible(e, e.IsSyslog() || r != nil && r.isOfSyslog()) {
+	isSyslog := e.IsSyslog() || r != nil && r.isOfSyslog()
+	if !isContained && !isHeaderCredible(e, isSyslog) {
 		header = hostOfUnusedHeader(e)
 	}
 	e.SetHost(cmp.Or(hostName(own), header, hostName(fallback), shipped))

@@ -170,12 +170,15 @@ func (m *members) placeInContainer(name string) *string {
 func (m *members) lineMember() string {
 	hasEpochDate := m.date != "" && strings.Trim(m.date, "0123456789.") == "" // as Fluent Bit writes it by default
 	isOfFluentBit := m.date != "" && (!m.hasOthers || m.isSyslog || m.container.Stream != "")
+	isOfVector := m.sourceType != "" && m.timestamp != ""
+	hasOnlyLog := !m.hasOthers && !m.hasMessage
+	namesContainer := m.container != unwrap.Container{}
 	switch {
 	case m.hasJournalMessage && (m.isJournal || m.isSyslog):
 		return "MESSAGE"
-	case m.hasLog && (hasEpochDate || !m.hasOthers && !m.hasMessage || m.container != unwrap.Container{}):
+	case m.hasLog && (hasEpochDate || hasOnlyLog || namesContainer):
 		return "log"
-	case m.hasMessage && (m.sourceType != "" && m.timestamp != "" || m.isJournal || isOfFluentBit):
+	case m.hasMessage && (isOfVector || m.isJournal || isOfFluentBit):
 		return "message"
 	}
 	return ""

@@ -59,8 +59,10 @@ func (r *Rule) mayReportSuccess() bool {
 }
 
 func (r *Rule) reportsAttempts() bool {
-	isWebProbe := r.inGroup("web") && slices.ContainsFunc(probeGroups, r.inGroup) || r.IsShipped() && r.inGroup("accesslog")
-	return r.Login == FailedLogin || r.Login == Guessing || isWebProbe || slices.ContainsFunc(attemptGroups, r.inGroup)
+	isFailure := r.Login == FailedLogin || r.Login == Guessing
+	isWebProbe := r.inGroup("web") && slices.ContainsFunc(probeGroups, r.inGroup)
+	isOfAccessLog := r.IsShipped() && r.inGroup("accesslog")
+	return isFailure || isWebProbe || isOfAccessLog || slices.ContainsFunc(attemptGroups, r.inGroup)
 }
 
 // countsOnlyAttempts returns false for a rule that counts other events than attempts, whatever their addresses. Such

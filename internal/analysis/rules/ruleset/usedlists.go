@@ -151,11 +151,14 @@ func (u ListUses) filesOfPlaceholders(home string, known []string) []string {
 	}
 	var names []string
 	searched := 0
-	for dirs := []string{layout.ListsDir}; len(dirs) > 0 && len(wanted) > 0 && searched < maxListsSearched; dirs = dirs[1:] {
-		entries, _ := os.ReadDir(InHome(home, dirs[0])) // the rule's warning says that its list is missing
+	dirs := []string{layout.ListsDir}
+	for len(dirs) > 0 && len(wanted) > 0 && searched < maxListsSearched {
+		dir := dirs[0]
+		dirs = dirs[1:]
+		entries, _ := os.ReadDir(InHome(home, dir)) // the rule's warning says that its list is missing
 		searched += len(entries)
 		for _, entry := range entries {
-			switch name := dirs[0] + "/" + entry.Name(); {
+			switch name := dir + "/" + entry.Name(); {
 			case !IsListPath(name):
 			case entry.IsDir():
 				dirs = append(dirs, name)

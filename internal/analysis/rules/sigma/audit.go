@@ -2,7 +2,6 @@ package sigma
 
 import (
 	"encoding/hex"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -232,7 +231,8 @@ func (r auditRecord) hasNameType(nameType string) bool {
 func (r auditRecord) value(name string) string {
 	for rest := r.fields; rest != ""; {
 		var f auditField
-		if f, rest = cutAuditField(rest, false); f.name == name {
+		f, rest = cutAuditField(rest, false)
+		if f.name == name {
 			return f.value
 		}
 	}
@@ -320,5 +320,6 @@ func decodeAuditValue(value string) string {
 
 // isArgument reports whether a name is a0, a1 and so on.
 func isArgument(name string) bool {
-	return len(name) > 1 && name[0] == 'a' && !slices.ContainsFunc([]byte(name[1:]), func(c byte) bool { return c < '0' || c > '9' })
+	isNoDigit := func(r rune) bool { return r < '0' || r > '9' }
+	return len(name) > 1 && name[0] == 'a' && !strings.ContainsFunc(name[1:], isNoDigit)
 }

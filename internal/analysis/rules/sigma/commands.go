@@ -11,12 +11,11 @@ import (
 // readCommand offers the command in a line of sudo or cron as a process.
 func (m *Matcher) readCommand() {
 	d := m.event.Decoder
-	if d == nil || d.Name != "sudo" && d.Name != "cron" || !m.wantsImplied() {
-		return
-	}
-	if d.Name == "sudo" {
+	switch {
+	case d == nil:
+	case d.Name == "sudo" && m.wantsImplied():
 		m.readSudo()
-	} else {
+	case d.Name == "cron" && m.wantsImplied():
 		m.readCron()
 	}
 }
@@ -92,7 +91,8 @@ func sudoArguments(command string) (arguments []string) {
 		case c == '\'' && isQuoted && (rest == "" || rest[0] == ' '):
 			isQuoted = false
 		case c == ' ' && !isQuoted:
-			arguments, argument = append(arguments, string(argument)), argument[:0]
+			arguments = append(arguments, string(argument))
+			argument = argument[:0]
 		default:
 			argument = append(argument, c)
 		}

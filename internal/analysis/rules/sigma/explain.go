@@ -84,7 +84,8 @@ func (q *inquiry) look(m *Matcher, g *group) {
 		return
 	}
 	m.isSilenced(q.rule) // for the records that this one implies
-	if q.matched = m.holds(q.rule.condition); q.matched {
+	q.matched = m.holds(q.rule.condition)
+	if q.matched {
 		q.reasons, q.values = nil, m.fields(q.wanted) // drop the reasons of earlier records
 	}
 	q.explain(m, q.rule.condition, q.matched, "")

@@ -47,7 +47,8 @@ func (m *Matcher) read() {
 func (m *Matcher) readEvent() {
 	e := m.event
 	m.details = m.details[:0]
-	m.implied, m.silenced = 0, m.silenced[:0]
+	m.silenced = m.silenced[:0]
+	m.implied = 0
 	if e.Windows != nil {
 		if m.wants(windowsFormat) {
 			m.readWindows(e.Windows.Values(m.isWanted))

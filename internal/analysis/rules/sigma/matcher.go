@@ -154,7 +154,7 @@ func (m *Matcher) apply(g *group) {
 	for _, number := range m.find(&g.index) {
 		r := m.set.Rules[number]
 		m.gaveUp = false
-		if !m.isSilenced(r) && m.run(m.set.starts[number]) && !slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r }) {
+		if !m.isSilenced(r) && m.run(m.set.starts[number]) && !m.hasMatched(r) {
 			m.matches = append(m.matches, Match{r, m.fields(r.needs), slices.Clone(m.details)})
 		}
 		if m.gaveUp {
@@ -162,6 +162,11 @@ func (m *Matcher) apply(g *group) {
 			m.event.NoteGaveUp("rule " + strconv.Itoa(r.ID))
 		}
 	}
+}
+
+// hasMatched reports whether a rule has matched an earlier record of the event.
+func (m *Matcher) hasMatched(r *Rule) bool {
+	return slices.ContainsFunc(m.matches, func(earlier Match) bool { return earlier.Rule == r })
 }
 
 // scan sets the marks of the terms that a field has, and adds the conditions that they trigger

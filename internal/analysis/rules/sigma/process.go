@@ -33,7 +33,8 @@ const (
 // run sets the command of p. A program that the shell would search for gets the directory "/",
 // since rules test the end of an image from its last slash.
 func (p *process) run(arguments []string) {
-	p.arguments, p.line = arguments, strings.Join(arguments, " ")
+	p.arguments = arguments
+	p.line = strings.Join(arguments, " ")
 	if strings.Contains(arguments[0], "/") {
 		p.image = p.resolve(arguments[0])
 	} else {
@@ -245,7 +246,8 @@ func (p *process) takeSysmon(name, value string) {
 	case "Image":
 		p.image = value
 	case "CommandLine":
-		p.line, p.arguments = value, strings.Split(value, " ")
+		p.line = value
+		p.arguments = strings.Split(value, " ")
 	case "ProcessId":
 		p.id = value
 	case "User":

@@ -26,7 +26,7 @@ func programName(image string) string {
 }
 
 func isShell(program string) bool {
-	return slices.Contains([]string{"sh", "bash", "dash", "ash", "ksh", "zsh"}, program)
+	return launchers[program] == shellLauncher
 }
 
 // isMultiCall reports whether a program does the job of the name by which it is called.
@@ -85,15 +85,19 @@ func shellTextOf(program string, arguments []string) string {
 	if program == "eval" {
 		return strings.Join(arguments, " ")
 	}
-	if !isShell(program) && program != "su" && program != "runuser" && program != "flock" {
+	switchesUser := program == "su" || program == "runuser"
+	if !isShell(program) && !switchesUser && program != "flock" {
 		return ""
 	}
 	for i, argument := range arguments {
+		combinesC := isShortOption(argument) && strings.Contains(argument, "c") && isShell(program) // as in "bash -lc"
+		precedesC := i+1 < len(arguments) && arguments[i+1] == "-c"
 		switch {
-		case argument == "-c" || argument == "--command" || isShell(program) && isShortOption(argument) && strings.Contains(argument, "c"):
+		case argument == "-c" || argument == "--command" || combinesC:
 			return strings.TrimPrefix(strings.Join(arguments[i+1:], " "), "-- ")
-		case program == "su" || program == "runuser" || strings.HasPrefix(argument, "-"):
-		case i > 0 && shellLauncher.command(arguments[i-1:i+1]) == nil, program == "flock" && i+1 < len(arguments) && arguments[i+1] == "-c":
+		case switchesUser || strings.HasPrefix(argument, "-"): // a user's name, or another option
+		case i > 0 && shellLauncher.command(arguments[i-1:i+1]) == nil: // the value of an option
+		case program == "flock" && precedesC: // the file of the lock
 		default:
 			return "" // the further options are those of a script or command
 		}
@@ -110,8 +114,8 @@ func writtenFiles(program string, arguments []string) []string {
 		return copiedFiles(arguments)
 	case "sed":
 		operands := operandsOf(arguments)
-		isInPlace := slices.ContainsFunc(arguments, func(a string) bool { return isShortOption(a) && strings.Contains(a, "i") || a == "--in-place" })
-		if isInPlace && len(operands) > 1 {
+		editsInPlace := func(a string) bool { return a == "--in-place" || isShortOption(a) && strings.Contains(a, "i") }
+		if slices.ContainsFunc(arguments, editsInPlace) && len(operands) > 1 {
 			return operands[len(operands)-1:]
 		}
 	case "dd":

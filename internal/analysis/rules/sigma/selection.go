@@ -88,12 +88,24 @@ func parseModifiers(key *yaml.Node, names []string) (m modifiers, _ error) {
 	if m.timePart != "" && m.kind == "" {
 		m.kind = "eq"
 	}
-	takesPosition := m.kind == "" || m.kind == "re" || m.kind == "fieldref"
-	if !isValid || m.transforms != nil && m.kind != "" || m.reFlags != "" && m.kind != "re" || m.position != whole && !takesPosition ||
-		m.timePart != "" && !slices.Contains(sigmawindow.Operators, m.kind) {
+	if !isValid || !m.fitKind() {
 		return m, mistake(key, "the modifiers of %.100q don't go together; remove one, or use two keys", key.Value)
 	}
 	return m, nil
+}
+
+// fitKind reports whether the kind of comparison allows all other modifiers.
+func (m *modifiers) fitKind() bool {
+	takesPosition := m.kind == "" || m.kind == "re" || m.kind == "fieldref"
+	switch {
+	case m.transforms != nil && m.kind != "":
+		return false
+	case m.reFlags != "" && m.kind != "re":
+		return false
+	case m.position != whole && !takesPosition:
+		return false
+	}
+	return m.timePart == "" || slices.Contains(sigmawindow.Operators, m.kind)
 }
 
 // test compiles a key such as "Image|endswith" with its values. A key without a field searches

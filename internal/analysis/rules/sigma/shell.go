@@ -39,7 +39,8 @@ func (t *shellText) next() (c simpleCommand) {
 			t.rest = t.rest[1:]
 		case first == ')': // a pipe may follow the subshell
 			t.rest = t.rest[1:]
-			if !strings.HasPrefix(strings.TrimLeft(t.rest, " "), "|") && !strings.HasPrefix(strings.TrimLeft(t.rest, " "), ">") {
+			after := strings.TrimLeft(t.rest, " ")
+			if !strings.HasPrefix(after, "|") && !strings.HasPrefix(after, ">") {
 				return c
 			}
 		case first == '#':
@@ -135,9 +136,11 @@ func (t *shellText) word(c *simpleCommand) string {
 		case t.rest[0] == '`' || strings.HasPrefix(t.rest, "$("):
 			word = append(word, t.substitution(c)...)
 		case t.rest[0] == '\\' && len(t.rest) > 1 && (!isQuoted || strings.IndexByte("\\\"`$", t.rest[1]) >= 0):
-			word, t.rest = append(word, t.rest[1]), t.rest[2:]
+			word = append(word, t.rest[1])
+			t.rest = t.rest[2:]
 		default:
-			word, t.rest = append(word, t.rest[0]), t.rest[1:]
+			word = append(word, t.rest[0])
+			t.rest = t.rest[1:]
 		}
 	}
 	return string(word)

@@ -82,10 +82,12 @@ func (s *Store) Use(rules []*Rule) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.tables
-	s.tables, s.usage.Bytes = make(map[uint64]*table, len(rules)), 0
+	s.tables = make(map[uint64]*table, len(rules))
+	s.usage.Bytes = 0
 	for _, r := range rules {
 		t := cmp.Or(old[r.Identity], &table{windows: map[uint64]*window{}})
-		t.rule, s.tables[r.Identity] = r, t
+		t.rule = r
+		s.tables[r.Identity] = t
 		s.usage.Bytes += t.bytes
 	}
 }
@@ -141,14 +143,16 @@ func (s *Store) put(t *table, h *Hit) (w *window, at int64) {
 	var before int64
 	if w = t.windows[h.Group]; w == nil {
 		w = &window{group: h.Group, oldest: h.Time}
-		t.windows[h.Group], w.place = w, t.order.PushBack(w)
+		w.place = t.order.PushBack(w)
+		t.windows[h.Group] = w
 	} else {
 		before = w.size()
 		if t.rule.Slides() {
 			t.order.MoveToBack(w.place)
 		}
 	}
-	h.Order, at = s.nextOrder(), w.add(t.rule, h)
+	h.Order = s.nextOrder()
+	at = w.add(t.rule, h)
 	s.resize(t, w, before)
 	return w, at
 }
@@ -166,7 +170,8 @@ func (s *Store) resize(t *table, w *window, before int64) {
 		t.order.Remove(w.place)
 		growth = -before
 	}
-	t.bytes, s.usage.Bytes = t.bytes+growth, s.usage.Bytes+growth
+	t.bytes += growth
+	s.usage.Bytes += growth
 }
 
 func (s *Store) drop(t *table, w *window) {
@@ -185,7 +190,8 @@ func (s *Store) evict() {
 			}
 		}
 		w := largest.order.Front().Value.(*window)
-		s.usage.Evicted, s.usage.EvictedFrom = s.usage.Evicted+uint64(len(w.entries)), largest.rule.ID
+		s.usage.Evicted += uint64(len(w.entries))
+		s.usage.EvictedFrom = largest.rule.ID
 		s.drop(largest, w)
 	}
 }

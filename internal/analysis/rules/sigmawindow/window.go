@@ -71,7 +71,8 @@ func (w *window) add(r *Rule, h *Hit) int64 {
 			w.entries[at].merge(r, &e)
 		} else {
 			if r.Kind == Share {
-				e.evidence, w.textBytes = h.Evidence, w.textBytes+len(h.Evidence)
+				e.evidence = h.Evidence
+				w.textBytes += len(h.Evidence)
 			}
 			w.entries = append(w.entries, e)
 		}
@@ -100,7 +101,8 @@ func (w *window) mergeable(r *Rule, e *entry) int {
 		w.byValue[e.value] = len(w.entries)
 		return -1
 	}
-	anyTime, step := r.Kind == Values || r.Kind == Inputs, max(int64(r.Span)/steps, 1)
+	anyTime := r.Kind == Values || r.Kind == Inputs
+	step := max(int64(r.Span)/steps, 1)
 	if anyTime || len(w.entries) >= steps {
 		for i := len(w.entries) - 1; i >= 0; i-- {
 			if old := &w.entries[i]; old.value == e.value && (anyTime || old.time/step == e.time/step) {
@@ -112,7 +114,8 @@ func (w *window) mergeable(r *Rule, e *entry) int {
 }
 
 func (old *entry) merge(r *Rule, e *entry) {
-	old.count, old.sum = old.count+e.count, old.sum+e.sum
+	old.count += e.count
+	old.sum += e.sum
 	if old.origin != e.origin {
 		old.origin = event.UnknownOrigin
 	}
@@ -153,7 +156,9 @@ func (w *window) measure(r *Rule, from, to int64) float64 {
 	entries, count, sum := 0, 0, 0.0
 	for i := range w.entries {
 		if e := &w.entries[i]; from <= e.time && e.time <= to {
-			entries, count, sum = entries+1, count+e.count, sum+e.sum
+			entries++
+			count += e.count
+			sum += e.sum
 		}
 	}
 	switch r.Kind {

@@ -36,10 +36,11 @@ func (f *File) List() (*List, error) {
 		return f.list, nil
 	case err != nil:
 		return f.list, err
-	case f.info != nil && os.SameFile(info, f.info) && info.Size() == f.info.Size() && info.ModTime().Equal(f.info.ModTime()):
+	case f.info != nil && isUnchanged(f.info, info):
 		return f.list, nil
-	case !info.Mode().IsRegular() || info.Size() > MaxBytes:
-		return f.list, fmt.Errorf("%s isn't a regular file of at most %d KiB", layout.TrustedList, MaxBytes>>10)
+	}
+	if err := CheckFile(info); err != nil {
+		return f.list, err
 	}
 	content, err := os.ReadFile(f.path)
 	if err != nil {
@@ -47,6 +48,18 @@ func (f *File) List() (*List, error) {
 	}
 	f.info, f.list = info, Parse(Text(content))
 	return f.list, nil
+}
+
+func isUnchanged(before, now fs.FileInfo) bool {
+	return os.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
+}
+
+// CheckFile returns an error if the list's file isn't a regular file, or is too large to read.
+func CheckFile(info fs.FileInfo) error {
+	if !info.Mode().IsRegular() || info.Size() > MaxBytes {
+		return fmt.Errorf("%s isn't a regular file of at most %d KiB", layout.TrustedList, MaxBytes>>10)
+	}
+	return nil
 }
 
 // Text returns the content of a list's file as UTF-8, whichever editor has saved it.

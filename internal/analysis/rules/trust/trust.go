@@ -207,7 +207,8 @@ func (l *List) Find(address netip.Addr) (e Entry, isTrusted bool) {
 // With returns the text of a list with e at its end, in place of any line for the same network.
 func With(text string, e Entry) string {
 	created := e.Created.UTC().Format(time.RFC3339)
-	return Without(text, e.Network) + `"` + e.Address() + `":"` + created + "|" + escaper.Replace(e.Author) + "|" + escaper.Replace(e.Reason) + "\"\n"
+	value := created + "|" + escaper.Replace(e.Author) + "|" + escaper.Replace(e.Reason)
+	return Without(text, e.Network) + `"` + e.Address() + `":"` + value + "\"\n"
 }
 
 // Without returns the text of a list without the lines for a network. All other lines stay.

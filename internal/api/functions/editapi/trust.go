@@ -81,8 +81,11 @@ func (a *API) readTrusted() (content string, _ error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
-	if err == nil && (!info.Mode().IsRegular() || info.Size() > trust.MaxBytes) {
-		return "", errcode.New(errcode.FileUnreadable, fmt.Sprintf("%s isn't a regular file of at most %d KiB", trustedFile.path, trust.MaxBytes>>10))
+	if err != nil {
+		return "", errcode.Wrap(errcode.FileUnreadable, trustedFile.path, err)
+	}
+	if err := trust.CheckFile(info); err != nil {
+		return "", errcode.New(errcode.FileUnreadable, err.Error())
 	}
 	data, err := a.cfg.Home.ReadFile(trustedFile.path)
 	if err != nil {

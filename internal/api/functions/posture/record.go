@@ -108,7 +108,8 @@ func isDue(days map[string]Totals, now time.Time) bool {
 // encode adds the survey to changes, as the record of the day now.
 func (v *survey) encode(now time.Time, changes ledger.Records) (err error) {
 	key := keyOf(now)
-	if changes[key], err = json.Marshal(v.totals(now)); err != nil {
+	changes[key], err = json.Marshal(v.totals(now))
+	if err != nil {
 		return err
 	}
 	changes[key+rowsSuffix], err = json.Marshal(v.rows())

@@ -236,10 +236,11 @@ func (v *survey) addExploited(ctx context.Context, fleet Fleet) {
 	e.Gaps = covered.Faults()
 	e.First = v.withMost(func(h *host) int { return len(h.cves) })
 	e.Updates = mostNeeded(updates)
-	if err != nil {
-		e.fail(err, readFindings)
+	if err == nil {
+		return
 	}
-	if err != nil && !e.IsDenied {
+	e.fail(err, readFindings)
+	if !e.IsDenied {
 		e.Unscanned = v.countUnaccepted()
 	}
 }
