@@ -24,7 +24,7 @@ type Acceptance struct {
 	Created time.Time      `json:"created"`
 }
 
-// Check returns the first reason why the acceptance can't be stored.
+// Check returns an error if the acceptance can't be stored.
 func (a *Acceptance) Check() error {
 	if err := agent.CheckGroupName(a.Group); err != nil {
 		return err

@@ -38,7 +38,7 @@ func (s State) Words() string { return strings.ReplaceAll(string(s), "-", " ") }
 // IsCovered reports whether the rules see the kind.
 func (s State) IsCovered() bool { return s == Reported || s == Quiet }
 
-// IsBlind reports whether the rules are known to lack sight, and nobody has accepted that.
+// IsBlind reports whether the rules are known to miss some of the kind, and nobody has accepted that.
 func (s State) IsBlind() bool { return s == Partial || s == Unjudged || s.isAbsent() }
 
 func (s State) isAbsent() bool { return s == Missing || s == NotSeenYet }

@@ -124,6 +124,11 @@ type silencesAddCmd struct {
 	Until  string   `default:"never" placeholder:"TIME" help:"A duration such as 7d or 12h; the last day, as YYYY-MM-DD in UTC; or a time in RFC 3339. Default: no expiry."`
 }
 
+// Help returns the extra paragraph shown by --help and in the man page.
+func (*silencesAddCmd) Help() string {
+	return "Use it to stop a false positive. The rule goes on alerting about other events."
+}
+
 // Run adds the silence.
 func (c *silencesAddCmd) Run(e *command.Env) error {
 	node, err := c.Target(e, c.HomeFlag)

@@ -35,7 +35,7 @@ func TestCheck_Reports(t *testing.T) {
 		"child in another file": {
 			sourceOf("", counter, `<rule id="21" level="6"><if_sid>11</if_sid><user>root</user></rule>`), ".*uncounted-events.*rule 21.*\n",
 		},
-		"exception for a member of a counted group": {
+		"silence for a member of a counted group": {
 			sourceOf("", `<rule id="20" level="9" frequency="3" timeframe="60"><if_matched_group>bad</if_matched_group></rule>`,
 				`<rule id="21" level="1"><if_sid>11</if_sid><user>root</user><options>no_log</options></rule>`), ".*uncounted-events.*rule 21.*\n",
 		},

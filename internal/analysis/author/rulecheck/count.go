@@ -129,7 +129,7 @@ func (t *tree) checkCountedRule(e *entry) {
 // checkLeaks reports events that the frequency rule e misses because they match a child
 // of the counted rule. Two kinds of children are assumed to be intentional: those with
 // level 0 or noalert, and those in the same file as e. For a group count, only
-// children with no_log are reported, such as the web UI's exceptions.
+// children with no_log are reported, such as the web UI's silences.
 func (t *tree) checkLeaks(e, counted *entry, at Place) {
 	leaks := slices.DeleteFunc(slices.Clone(counted.children), func(child *entry) bool {
 		return child.File == e.File || child.Counts != nil || child.Level == 0 || child.NoAlert ||

@@ -186,7 +186,7 @@ func (u *Update) displaced(before, after *sigma.Set) string {
 		loads[filter.File]++
 	}
 	for _, rule := range before.Rules {
-		if !u.needs(rule) {
+		if !u.dependsOnDir(rule) {
 			loads[rule.File]--
 		}
 	}
@@ -203,7 +203,7 @@ func (u *Update) displaced(before, after *sigma.Set) string {
 	return ""
 }
 
-// needs reports whether a rule belongs to the directory, or counts a rule of it.
-func (u *Update) needs(rule *sigma.Rule) bool {
-	return u.owns(rule.File) || rule.Correlation != nil && slices.ContainsFunc(rule.Correlation.Inputs, u.needs)
+// dependsOnDir reports whether a rule belongs to the directory, or counts a rule of it.
+func (u *Update) dependsOnDir(rule *sigma.Rule) bool {
+	return u.owns(rule.File) || rule.Correlation != nil && slices.ContainsFunc(rule.Correlation.Inputs, u.dependsOnDir)
 }

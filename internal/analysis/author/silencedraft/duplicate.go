@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rules/ruleset"
 )
 
-// CheckNew returns an error if a saved exception already silences all events that the draft would.
+// CheckNew returns an error if a saved silence already silences all events that the draft would.
 // Undoing one of the two would otherwise leave the events silenced.
 func CheckNew(draft, saved File) error {
 	if covers(saved, draft) && isInForce(saved) {

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// Summary says what a saved exception silences, and why.
+// Summary says what a saved silence silences, and why.
 type Summary struct {
 	Rule       int         `json:"rule"`
 	Conditions []Condition `json:"conditions"`
@@ -23,7 +23,7 @@ type Summary struct {
 	Author     string      `json:"author"`
 }
 
-// Condition is one test of an exception.
+// Condition is one test of a silence.
 type Condition struct {
 	Field     string `json:"field"`
 	Value     string `json:"value"`
@@ -48,7 +48,7 @@ func (c Condition) String() string {
 
 var errEdited = errors.New("its file was edited into another form; read the file to see what it does")
 
-// Read summarises the file of an exception. It parses the rule or filter itself, so it also reads the
+// Read summarises the file of a silence. It parses the rule or filter itself, so it also reads the
 // files of Testudo 0.3, and edited values. It fails if a summary would leave something out.
 func Read(f File) (Summary, error) {
 	if ruleset.IsSigma(f.Name) {

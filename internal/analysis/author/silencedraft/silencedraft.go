@@ -1,6 +1,6 @@
-// Package silencedraft drafts a file that silences an alert's rule for events with certain values
+// Package silencedraft drafts a silence, which stops an alert's rule for events with certain values
 // (docs/reference/page.md#silences): a child rule for an XML rule, or a filter for a Sigma rule.
-// It also reads such files, which users know as silences.
+// It also reads such files back.
 package silencedraft
 
 import (
@@ -19,15 +19,15 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// MaxReason is the maximum number of characters in the reason for an exception.
+// MaxReason is the maximum number of characters in the reason for a silence.
 const MaxReason = 300
 
-// Value is a value of an alert to which an exception can be limited.
+// Value is a value of an alert to which a silence can be limited.
 type Value struct {
 	Key       string // "agent", or the path of a field in the alert, such as "data.srcip"
 	Text      string
 	Query     string // selects the alerts that have the value, in the language of package alertquery
-	Telling   bool   // an exception without the value is probably too wide
+	Telling   bool   // a silence without the value is probably too wide
 	Suggested bool
 	LogStart  string // if set, a rule can't test the field, and tests that the log begins with this text
 	Unusable  string // why a rule can't test the value, or ""
@@ -35,7 +35,7 @@ type Value struct {
 	condition string // lines of XML or YAML
 }
 
-// Affected is another rule that no longer sees the events that an exception covers.
+// Affected is another rule that no longer sees the events that a silence covers.
 type Affected struct {
 	*event.Rule
 	File string
@@ -45,7 +45,7 @@ type Affected struct {
 type Exception struct {
 	Values   []Value
 	Affected []Affected
-	Counts   bool // the rule fires after several events, of which the exception tests only the last
+	Counts   bool // the rule fires after several events, of which the silence tests only the last
 
 	cause    *explain.Cause
 	rules    *ruleset.Ruleset
@@ -54,11 +54,11 @@ type Exception struct {
 	avoided []int // see AvoidIDsOf
 }
 
-// File is a draft of an exception, for the directory etc/rules.
+// File is a draft of a silence, for the directory etc/rules.
 type File struct{ Name, Text string }
 
 // New returns the choices for an alert whose cause has been explained with the given rules. It
-// fails if no exception could work.
+// fails if no silence could work.
 func New(rules *ruleset.Ruleset, c *explain.Cause) (*Exception, error) {
 	x := &Exception{cause: c, rules: rules}
 	var err error
@@ -109,7 +109,7 @@ type Note struct {
 	ruleset.Terms
 }
 
-// Draft returns the file of an exception for events that have all the chosen values. id is that of
+// Draft returns the file of a silence for events that have all the chosen values. id is that of
 // the new XML rule, from NextID; a Sigma filter has none.
 func (x *Exception) Draft(chosen []Value, n Note, id int) (File, error) {
 	if len(chosen) == 0 {
@@ -140,7 +140,7 @@ func (x *Exception) Draft(chosen []Value, n Note, id int) (File, error) {
 // maxClaims bounds the ids that Save tries while other users take them.
 const maxClaims = 100
 
-// Save stores the exception as a new file, and returns its name. create must fail with fs.ErrExist
+// Save stores the silence as a new file, and returns its name. create must fail with fs.ErrExist
 // rather than overwrite a file, so that the name of a file claims its rule's id.
 func (x *Exception) Save(chosen []Value, n Note, create func(File) error) (name string, _ error) {
 	id := 0

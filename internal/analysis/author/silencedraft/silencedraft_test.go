@@ -113,7 +113,7 @@ func prepare(t testing.TB, set *ruleset.Ruleset, line string) *Exception {
 	return x
 }
 
-// silence returns the ruleset with an exception for the named values, or else the suggested ones.
+// silence returns the ruleset with a silence for the named values, or else the suggested ones.
 func silence(t testing.TB, x *Exception, keys ...string) *ruleset.Ruleset {
 	t.Helper()
 	chosen := slices.DeleteFunc(slices.Clone(x.Values), func(v Value) bool { return !slices.Contains(keys, v.Key) && (keys != nil || !v.Suggested) })
@@ -216,7 +216,7 @@ func TestException(t *testing.T) {
 	}
 }
 
-// FuzzValue checks that an exception covers a value that an attacker has chosen, and no other.
+// FuzzValue checks that a silence covers a value that an attacker has chosen, and no other.
 func FuzzValue(f *testing.F) {
 	for _, value := range []string{
 		`.*`, `a|b`, `</field><match>x`, `<!-- $x &amp; \`, "a\n", " a ", `\E\Q`, "'\"\t\u202e\u0085", `*?\*\\`, "Ärger 🙂", "null", "a\n---\ntitle: x", `\x41`,
@@ -240,7 +240,7 @@ func FuzzValue(f *testing.F) {
 			silenced := silence(t, x, "data.customer.name")
 			for other, want := range map[string]int{value: 0, value + "x": 1, "x" + value: 1, value + "\n": 1, "other" + value[1:]: 1} {
 				if got := len(alerts(t, silenced, order(web, kind, other))); got != want {
-					t.Errorf("%s: with an exception for %q, %q raises %d alerts", kind, value, other, got)
+					t.Errorf("%s: with a silence for %q, %q raises %d alerts", kind, value, other, got)
 				}
 			}
 		}
@@ -261,7 +261,7 @@ func TestRefusals(t *testing.T) {
 		t.Errorf("usable values: %v, want %v", usable, want)
 	}
 	if _, err := x.Draft(nil, Note{}, 1); err == nil {
-		t.Error("an exception without values was drafted")
+		t.Error("a silence without values was drafted")
 	}
 	if id := x.NextID(0); id != 900002 {
 		t.Errorf("the first free id is %d", id)

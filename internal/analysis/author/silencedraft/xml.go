@@ -18,7 +18,7 @@ import (
 
 const (
 	filePrefix = ruleset.SilencePrefix
-	// The ids of exceptions lie above those that people usually choose.
+	// The ids of silences lie above those that people usually choose.
 	firstID, lastID = 900001, 999999
 	// maxPattern is the longest text of an element that Wazuh nodes also take.
 	maxPattern = 2047
@@ -38,7 +38,7 @@ const ruleForm = `<group name="` + ruleset.SilenceGroup + `,">
 </group>
 `
 
-// AvoidIDsOf keeps the exception from taking the id of a silence among the given files. A late request
+// AvoidIDsOf keeps the silence from taking the id of a silence among the given files. A late request
 // to undo that silence would otherwise hit this one.
 func (x *Exception) AvoidIDsOf(files []string) {
 	for _, file := range files {
@@ -49,7 +49,7 @@ func (x *Exception) AvoidIDsOf(files []string) {
 	}
 }
 
-// NextID returns the lowest id for an exception that is above the given one, isn't avoided and belongs
+// NextID returns the lowest id for a silence that is above the given one, isn't avoided and belongs
 // to no loaded rule, or 0 if none is left.
 func (x *Exception) NextID(after int) int {
 	taken := map[int]bool{}
@@ -108,7 +108,7 @@ func (x *Exception) prepareRule() error {
 		}
 	}
 	for _, by := range c.XML.CountedBy {
-		if !by.Counts.Regex { // such a rule counts the exception's events too
+		if !by.Counts.Regex { // such a rule counts the silence's events too
 			x.affect(&by.Counts.Rule.Rule, by.Counts.Rule.File)
 		}
 	}
@@ -129,7 +129,7 @@ func (x *Exception) affect(r *event.Rule, file string) {
 	}
 }
 
-// affectLateChildren adds those children of the silenced rule that are tried after the exception.
+// affectLateChildren adds those children of the silenced rule that are tried after the silence.
 func (x *Exception) affectLateChildren(nodes []*rule.Node, areChildren bool) {
 	for _, n := range nodes {
 		if areChildren && n.Rule.IsTriedLast() {

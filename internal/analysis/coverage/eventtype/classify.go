@@ -8,7 +8,7 @@ import (
 )
 
 // Of returns the type of a decoded event, or None. It runs for every event, and allocates nothing.
-// No rule has a say, so that events count although the ruleset ignores them.
+// It doesn't consult the rules, so an event counts even if the ruleset ignores it.
 func Of(e *event.Event) Type {
 	switch e.Kind {
 	case '1', '2', event.HTTPKind:

@@ -59,7 +59,7 @@ func (p Platform) Title() string {
 // Members holds the types of one kind on one platform.
 type Members struct {
 	Whole   Set // any of these means that the host reports the kind
-	Partial Set // these give some sight of the kind, or more of it
+	Partial Set // alone, these report the kind in part; beside Whole, they let more rules fire
 }
 
 // AppliesTo reports whether hosts of a platform can lack the kind.

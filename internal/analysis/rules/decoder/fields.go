@@ -108,7 +108,8 @@ func (d *draft) setFTS(text string) error {
 func (d *draft) wrongFTS(item string) error {
 	blanks := len(item) - len(strings.TrimLeft(item, " "))
 	item = item[:blanks+len(firstWord(item))]
-	return d.Advise("<fts> takes name, location, %s, and the fields that <order> names before its first static field.", strings.Join(sorted.Keys(ftsFields), ", ")).
+	return d.Advise("<fts> takes name, location, %s, %s, and the fields that <order> names before its first static field.",
+		event.HostField, strings.Join(sorted.Keys(ftsFields), ", ")).
 		Refuse(fmt.Sprintf("decode-xml: Wrong field '%s' in the fts decoder '%s'", item, d.name))
 }
 

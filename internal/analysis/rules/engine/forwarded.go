@@ -37,7 +37,7 @@ type attempt struct {
 }
 
 // errForwarded is returned for a record that isn't a forwarded event.
-var errForwarded = errors.New("malformed sighting")
+var errForwarded = errors.New("malformed forwarded event")
 
 // appendTo appends the encoded event (see docs/internals/extensions.md).
 func (s *forwardedEvent) appendTo(record []byte) []byte {

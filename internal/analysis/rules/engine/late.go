@@ -12,8 +12,8 @@ import (
 
 // This file lets late lines count by their own times (docs/reference/late-lines.md).
 
-// A worker reads a stamp only to learn the zone of its log once in sampleInterval, on the average of
-// sampleBurst.
+// To learn the zones of logs, a worker also reads stamps that no rule needs: at most one in each
+// sampleInterval, averaged over sampleBurst.
 const (
 	sampleInterval = int64(time.Millisecond)
 	sampleBurst    = int64(2 * time.Second)

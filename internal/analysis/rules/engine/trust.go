@@ -26,8 +26,8 @@ type trusted struct {
 
 // trustedRule is the effect of trust on one rule.
 type trustedRule struct {
-	effect rule.Trust
-	quiet  *event.Rule // a copy of level 0; nil if trust hides nothing
+	effect  rule.Trust
+	standIn *event.Rule // a copy of level 0; nil if trust hides nothing
 	// countsApart is set if the rule counts several addresses together. The trusted ones then get a count of their
 	// own, so that they neither complete nor restart the count of the others.
 	countsApart bool
@@ -43,12 +43,12 @@ func newTrusted(from *ruleset.Ruleset) trusted {
 		if effect == rule.HidesNothing {
 			continue
 		}
-		quiet := r.Rule
-		quiet.Level = 0
-		quiet.NoAR = true
-		quiet.AlwaysLog = false
-		quiet.Mail = false
-		t.rules[i] = trustedRule{effect: effect, quiet: &quiet, countsApart: from.Rules.MixesSources(r)}
+		standIn := r.Rule
+		standIn.Level = 0
+		standIn.NoAR = true
+		standIn.AlwaysLog = false
+		standIn.Mail = false
+		t.rules[i] = trustedRule{effect: effect, standIn: &standIn, countsApart: from.Rules.MixesSources(r)}
 	}
 	return t
 }
@@ -71,9 +71,9 @@ func (w *Worker) isTrusted() bool {
 	return isListed
 }
 
-// quietRule returns the rule that stands for r if the current event is an attempt from a trusted address.
+// trustedStandIn returns the rule that stands for r if the current event is an attempt from a trusted address.
 // Otherwise it returns nil.
-func (w *Worker) quietRule(r *rule.Rule) *event.Rule {
+func (w *Worker) trustedStandIn(r *rule.Rule) *event.Rule {
 	t := w.rules.trusted.of(r)
 	if t.effect == rule.HidesNothing || !w.isTrusted() {
 		return nil
@@ -84,7 +84,7 @@ func (w *Worker) quietRule(r *rule.Rule) *event.Rule {
 	if t.effect == rule.HidesScans && !namesScan(w.describe(r)) {
 		return nil
 	}
-	return t.quiet
+	return t.standIn
 }
 
 // namesScan reports whether a signature has the word "scan", as "ET SCAN Nmap" and "tcp_port_scan" have.
@@ -93,14 +93,14 @@ func namesScan(signature string) bool {
 	return slices.Contains(words, "scan") || slices.Contains(words, "portscan")
 }
 
-// concludeQuietly is like conclude, for a rule that quietRule has replaced. It begins no "ignore" period
+// concludeTrusted is like conclude, for a rule that trustedStandIn has replaced. It begins no "ignore" period
 // that would hide other addresses.
-func (w *Worker) concludeQuietly(r *rule.Rule, quiet *event.Rule, v event.Verdict) event.Verdict {
+func (w *Worker) concludeTrusted(r *rule.Rule, standIn *event.Rule, v event.Verdict) event.Verdict {
 	if r.Counts != nil && r.Counts.IgnoresPerKey {
 		w.beginIgnoring(r.Counts)
 	}
 	w.keep(r, true)
-	v.Rule = quiet
+	v.Rule = standIn
 	v.Description = trustedPrefix + w.describe(r)
 	return v
 }

@@ -24,8 +24,8 @@ func (w *Worker) verdict() event.Verdict {
 func (w *Worker) conclude(r *rule.Rule, hits uint32) event.Verdict {
 	v := w.verdict()
 	v.Fired = int(hits)
-	if quiet := w.quietRule(r); quiet != nil {
-		return w.concludeQuietly(r, quiet, v)
+	if standIn := w.trustedStandIn(r); standIn != nil {
+		return w.concludeTrusted(r, standIn, v)
 	}
 	remember := r.Level > 0
 	if remember && r.Counts != nil && r.Counts.IgnoresPerKey {

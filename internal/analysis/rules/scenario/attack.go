@@ -23,7 +23,7 @@ type attack struct {
 	last   logtime.Moment // time of its last failure
 }
 
-// includes reports whether a failure belongs to the attack. An exception holds only for its host.
+// includes reports whether a failure belongs to the attack. A silence holds only for its host.
 func (a *attack) includes(n *Note) bool {
 	at, r := n.Moment(), &a.report
 	if r.Kind == Excuse && r.Host != n.Host {

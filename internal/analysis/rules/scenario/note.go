@@ -16,7 +16,7 @@ const (
 	Failure Kind = iota
 	Success
 	Report  // a rule has reported the client's guessing
-	Excuse  // like Report, but an exception has silenced the alert
+	Excuse  // like Report, but a silence has hidden the alert
 	BreakIn // a rule has reported this login
 	Further // a failure that only prolongs a reported attack
 	Hearsay // like Report, but the master knows the attack, and reports its break-ins

@@ -16,7 +16,7 @@ type inquiry struct {
 	matched bool
 	reasons []string
 
-	visit func(*group) // if set, it takes the place of all this; see Matcher.Possible
+	visit func(*group) // if set, look only calls this; see Matcher.Possible
 
 	wanted []field              // see Set.Values
 	values []event.DynamicField // values of the matching record
@@ -83,7 +83,7 @@ func (q *inquiry) look(m *Matcher, g *group) {
 	if q.matched || !slices.Contains(g.rules, q.rule) || slices.Contains(m.silenced, q.rule) {
 		return
 	}
-	m.isSilenced(q.rule) // for the records that this one implies
+	m.isSilenced(q.rule) // notes a silence, which also covers the records that this one implies
 	q.matched = m.holds(q.rule.condition)
 	if q.matched {
 		q.reasons, q.values = nil, m.fields(q.wanted) // drop the reasons of earlier records

@@ -51,7 +51,7 @@ func (a *API) addSilence(ctx context.Context, c *dapi.Call, args NewSilence) (re
 	if err != nil {
 		return nil, invalid(err)
 	}
-	x, err := a.exceptionFor(ctx, c, args.Alert)
+	x, err := a.choicesFor(ctx, c, args.Alert)
 	if err != nil {
 		return nil, invalid(err)
 	}
@@ -97,8 +97,8 @@ func (a *API) checkNewSilence(draft silencedraft.File) error {
 	return nil
 }
 
-// exceptionFor returns the choices for silencing an alert, if the user may read the alert and its rule.
-func (a *API) exceptionFor(ctx context.Context, c *dapi.Call, reference string) (*silencedraft.Exception, error) {
+// choicesFor returns the choices for silencing an alert, if the user may read the alert and its rule.
+func (a *API) choicesFor(ctx context.Context, c *dapi.Call, reference string) (*silencedraft.Exception, error) {
 	set := a.cfg.Rules()
 	if set == nil {
 		return nil, errcode.New(errcode.MasterNeeded, "it doesn't analyse events itself, or hasn't loaded a ruleset yet")

@@ -54,7 +54,7 @@ func (s *Service) record(ctx context.Context, now time.Time) error {
 	}
 	days := decodeTotals(records)
 	changes := ledger.Records{}
-	for _, key := range s.useless(days) {
+	for _, key := range s.expiredDays(days) {
 		changes[key] = nil
 		changes[key+rowsSuffix] = nil
 		delete(days, key)
@@ -77,8 +77,8 @@ func decodeTotals(records ledger.Records) map[string]Totals {
 	return ledger.DecodeJSON[Totals](totals)
 }
 
-// useless returns the keys of the days that are surely too old, or were recorded by a clock that was ahead.
-func (s *Service) useless(days map[string]Totals) (keys []string) {
+// expiredDays returns the keys of the days that are surely too old, or were recorded by a clock that was ahead.
+func (s *Service) expiredDays(days map[string]Totals) (keys []string) {
 	const day = 24 * time.Hour
 	oldest := s.cfg.Clock.Cutoff((Days + 1) * day)
 	latest := s.cfg.Clock.Latest().Add(day)
