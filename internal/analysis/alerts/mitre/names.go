@@ -1,6 +1,3 @@
-// Package mitre provides the MITRE ATT&CK knowledge base (docs/internals/mitre.md). The
-// names of all techniques and tactics are built in. A home can also have a whole database,
-// which is either Wazuh's or made from MITRE's STIX bundle by [Convert].
 package mitre
 
 import (

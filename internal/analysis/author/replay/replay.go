@@ -1,5 +1,5 @@
 // Package replay finds the alerts that a node would have raised for recorded logs. Rules go by
-// the events' own times, and nothing is written (docs/reference/replay.md).
+// the events' own times, and nothing is written (docs/reference/rule-tools.md#replay).
 //
 // One goroutine for each input splits it into records and sorts them. Another merges the inputs
 // into batches. Workers decode the batches and try the rules that need no earlier events. The

@@ -16,6 +16,7 @@ import (
 )
 
 // source reads one input, gives each record a time, and sorts the records as far as its window allows.
+// A record without a stamp takes the time of the record before it.
 type source struct {
 	Input
 	index  int

@@ -1,4 +1,8 @@
-// Package geoip finds the country, city and autonomous system of an address in .mmdb files.
+// Package geoip finds the country, city and autonomous system of an address in .mmdb files
+// (docs/reference/rules.md#geoip-databases).
+//
+// Parse checks the structure of the whole file. The format has no checksum, so a changed letter in a
+// name goes unnoticed.
 package geoip
 
 import (

@@ -1,5 +1,3 @@
-// Package logtime finds the time that a log line states, and decides whether rules may count the
-// line at that time (docs/reference/late-lines.md).
 package logtime
 
 import "math"

@@ -1,6 +1,3 @@
-// Package origin decides which host and which program have written a log line, and when
-// (docs/reference/origins.md). It reads syslog headers, the names that devices give themselves, and the
-// records of shippers. A name that it finds is the sender's claim: the event keeps its agent.
 package origin
 
 import (

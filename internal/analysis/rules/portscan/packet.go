@@ -3,6 +3,19 @@
 //
 // [Packet.Target] reduces a packet to three numbers, which a frequency rule remembers. A [Tally]
 // counts their distinct ports and hosts.
+//
+// # Packets that count less
+//
+// A firewall also blocks ordinary traffic, which must not add up to a scan:
+//
+//   - Broadcasts, multicasts, and ICMP replies and errors don't count.
+//   - Traceroute's UDP ports count as one port.
+//   - A late packet has RST, or ACK with another flag. Only its port counts, and only below 1024.
+//   - A reply goes to a port from 1024 on. It is a bare ACK, or anything but a SYN from a server's
+//     port such as 53, 443 or 8443. Replies count for their hosts if they go to the same port. If most
+//     go to ports below 10000, a scanner has forged them, and those count in full.
+//   - Browsing goes from a private or IPv6 address to a public host's port 53, 80, 123, 443 or 853.
+//     Its hosts count only within one /24 or /64.
 package portscan
 
 import (

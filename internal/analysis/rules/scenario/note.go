@@ -1,5 +1,3 @@
-// Package scenario remembers the logins of each client, for the rules that find password guessing
-// in all products (docs/reference/scenarios.md).
 package scenario
 
 import (

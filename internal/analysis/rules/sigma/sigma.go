@@ -1,10 +1,3 @@
-// Package sigma loads Sigma rules, filters and correlations, and finds the rules that match an
-// event (docs/reference/sigma.md).
-//
-// A reader turns an event into records: lists of named values. A source says which records
-// belong to a logsource, and where they have the fields of its rules. The rules of one
-// logsource form a group. A group's index scans each field once for the fixed texts of all its
-// rules, so that only the few rules that can match are evaluated.
 package sigma
 
 import (

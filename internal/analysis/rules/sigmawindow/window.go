@@ -47,7 +47,8 @@ const (
 	// maxOrigins is the number of agents that an outcome names.
 	maxOrigins = 32
 	// steps is the number of hits that a window stores separately. A later hit is merged with an
-	// earlier one in the same time bucket, whose width is the timespan divided by steps.
+	// earlier one in the same time bucket, whose width is the timespan divided by steps. Merged hits
+	// expire together.
 	steps = 512
 	// maxLateEntries is the size above which a sliding window keeps nothing for late hits.
 	maxLateEntries = 4 * steps
