@@ -3,12 +3,16 @@ package apitoken
 import (
 	"errors"
 	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/secrettoken"
@@ -320,5 +324,29 @@ func TestTable_UnreadableRefusesWithoutCallingItAGuess(t *testing.T) {
 		check.Must(w.t, w.home.WriteFile(Table.Path(), []byte("{"), 0o600))
 		w.lead(nil)
 		w.refuses(secret, "can't read the API tokens")
+	})
+}
+
+func TestReview_LogsAFailedWriteAndRepeatsIt(t *testing.T) {
+	inWorld(t, func(w *world) {
+		secret := w.add("alice", "ci", "readonly")
+		w.stop()
+		var log strings.Builder
+		w.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
+		w.accepts(secret)
+
+		dir := filepath.Join(w.home.Name(), layout.DatabaseDir)
+		check.Must(w.t, os.Rename(dir, dir+".away"), os.WriteFile(dir, nil, 0o600))
+		w.review(w.t.Context(), useInterval)
+		if !strings.Contains(log.String(), "Can't store which API tokens have ended") {
+			w.t.Errorf("the log lacks the failure: %q", log.String())
+		}
+
+		check.Must(w.t, os.Remove(dir), os.Rename(dir+".away", dir))
+		w.review(w.t.Context(), useInterval)
+		stored := decode(w.recordsIn(w.home))[secrettoken.Hash(secret)]
+		if stored.LastUsed.IsZero() || !strings.Contains(log.String(), "stored again") {
+			w.t.Errorf("the last use is %v after the repair; log: %q", stored.LastUsed, log.String())
+		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/installation/trustedtime"
+	"testudo/internal/platform/logging"
 	"testudo/internal/platform/secrettoken"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -33,6 +34,8 @@ type Master struct {
 	store *ledger.Store
 	judge judge
 	due   chan struct{} // makes Run review the tokens
+
+	reviewFailures logging.Recurring
 
 	writing sync.Mutex // held from reading the tokens until their replacement
 

@@ -2,12 +2,15 @@ package apitoken
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/status"
 	"testudo/internal/platform/wakeup"
@@ -86,8 +89,8 @@ func (m *Master) awaitReview(ctx context.Context, version uint64, changed <-chan
 	}
 }
 
-// review stores the endings, so that no restore or clock undoes them, and the uses that lag by
-// maxLag. It returns false if there is no token to review. The stores report their own failures.
+// review runs storeStates, and logs its failure; the next review tries again. It returns false if
+// there is no token to review.
 func (m *Master) review(ctx context.Context, maxLag time.Duration) bool {
 	all, err := m.load(ctx)
 	if err == nil && len(all.listed()) == 0 {
@@ -95,7 +98,23 @@ func (m *Master) review(ctx context.Context, maxLag time.Duration) bool {
 		m.cfg.Health.Clear(refused)
 		return false
 	}
-	_ = m.change(ctx, func(all tokens) error {
+	err = m.storeStates(ctx, maxLag)
+	switch {
+	case err == nil:
+		m.reviewFailures.Recovered(m.cfg.Log, "The states of the API tokens are stored again.")
+	case ctx.Err() != nil, errors.Is(err, ledger.ErrDeposed): // the next master reviews the tokens
+	default:
+		const text = "Can't store which API tokens have ended, or when they were last used; retrying within a minute. " +
+			"Ended tokens are refused meanwhile. 'testudo doctor' says what to do."
+		m.reviewFailures.Fail(m.cfg.Log, slog.LevelWarn, text, slog.Any("error", err))
+	}
+	return true
+}
+
+// storeStates stores the endings, so that no restore or clock undoes them, and the uses that lag by
+// maxLag. It also raises and clears the tokens' conditions.
+func (m *Master) storeStates(ctx context.Context, maxLag time.Duration) error {
+	return m.change(ctx, func(all tokens) error {
 		db, err := m.cfg.Users.Read(ctx) // within the change, so that it has the maker of each token
 		if err != nil {
 			return err
@@ -113,7 +132,6 @@ func (m *Master) review(ctx context.Context, maxLag time.Duration) bool {
 		m.report(all.listed(), db)
 		return nil
 	})
-	return true
 }
 
 func (m *Master) report(listed tokens, db *userdb.Snapshot) {
