@@ -33,11 +33,18 @@ type apiTokensPage struct {
 	IsRemoved bool
 }
 
-func (h *Handler) apiTokens(r *request) (content, error) {
+// readAPITokens returns the API tokens that the user may see.
+func (h *Handler) readAPITokens(r *request) ([]apiTokenRow, error) {
 	var answer struct {
 		Data struct{ Tokens []apiTokenRow }
 	}
-	if err := h.do(r, http.MethodGet, "/security/tokens", nil, &answer); err != nil {
+	err := h.get(r, "/security/tokens", &answer)
+	return answer.Data.Tokens, err
+}
+
+func (h *Handler) apiTokens(r *request) (content, error) {
+	tokens, err := h.readAPITokens(r)
+	if err != nil {
 		return content{}, err
 	}
 	p := &apiTokensPage{
@@ -46,8 +53,8 @@ func (h *Handler) apiTokens(r *request) (content, error) {
 		IsRemoved: r.URL.Query().Get("done") == "removed",
 	}
 	p.Base = apiTokensPath
-	p.Total = len(answer.Data.Tokens)
-	p.Tokens = rowsOfPage(&p.pager, answer.Data.Tokens)
+	p.Total = len(tokens)
+	p.Tokens = rowsOfPage(&p.pager, tokens)
 	return content{template: "apitokens", title: "API tokens", data: p, still: true, redirect: p.overrun()}, nil
 }
 

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/api/access/directory"
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
+	"testudo/internal/installation/errcode"
 )
 
 const rolesPath = settingsPath + "/roles"
@@ -78,36 +79,41 @@ func (h *Handler) roles(r *request) (content, error) {
 	p.MayAdd = r.mayAddRoles() && !p.IsBlack
 	p.Total = len(d.Roles)
 	p.Rows, err = roleRows(r, d, rowsOfPage(&p.pager, d.Roles))
-	tokens := h.tokensByRole(r)
+	if err != nil {
+		return content{}, err
+	}
+	tokens, _ := h.tokensByRole(r) // the roles are still worth showing, and removeRole asks again
 	for i := range p.Rows {
 		row := &p.Rows[i]
 		row.Tokens = tokens[row.Name]
 		row.MayRemove = !row.IsReserved() && !row.isInUse() && r.who.Permissions.Allows(securityDelete, "role:id:"+strconv.Itoa(row.ID))
 	}
-	return content{template: "roles", title: "Roles", data: p, still: true, redirect: p.overrun()}, err
+	return content{template: "roles", title: "Roles", data: p, still: true, redirect: p.overrun()}, nil
 }
 
-// tokensByRole returns the names of the API tokens that the user may see, by the names of their
-// roles. A failure gives none, because a master of 0.4 lacks the operation.
-func (h *Handler) tokensByRole(r *request) map[string][]string {
-	var answer struct {
-		Data struct {
-			Tokens []struct {
-				Name  string
-				Roles []string
-			}
-		}
+// tokensByRole returns the names of the API tokens that the user may see, by the names of their roles.
+// A master without API tokens gives none, and no error.
+func (h *Handler) tokensByRole(r *request) (map[string][]string, error) {
+	tokens, err := h.readAPITokens(r)
+	if isUnknownToMaster(err) {
+		return nil, nil
 	}
-	if h.get(r, "/security/tokens", &answer) != nil {
-		return nil
+	if err != nil {
+		return nil, err
 	}
 	names := map[string][]string{}
-	for _, token := range answer.Data.Tokens {
+	for _, token := range tokens {
 		for _, role := range token.Roles {
 			names[role] = append(names[role], token.Name)
 		}
 	}
-	return names
+	return names, nil
+}
+
+// isUnknownToMaster reports whether err is how a master answers a function that it lacks: Wazuh and
+// Testudo 0.4 each have a number, and the latter another one for joined workers.
+func isUnknownToMaster(err error) bool {
+	return errcode.Has(err, errcode.NotInRelease) || errcode.Has(err, errcode.Unspecified) || errcode.Has(err, errcode.NotForWorkers)
 }
 
 // removeRole removes a role that nobody has. So it locks nobody out, and lifts no denial.
@@ -120,7 +126,12 @@ func (h *Handler) removeRole(r *request) (content, error) {
 	if !ok {
 		return content{}, &problem{http.StatusNotFound, "There is no such role.", "It may have been removed. Look for it in the list of roles."}
 	}
-	if (roleRow{Item: role, Tokens: h.tokensByRole(r)[role.Name]}).isInUse() {
+	tokens, err := h.tokensByRole(r)
+	if err != nil { // the removal would end each token that has the role
+		return content{}, err
+	}
+	row := roleRow{Item: role, Tokens: tokens[role.Name]}
+	if row.isInUse() {
 		return content{}, &problem{http.StatusConflict, "Nothing was changed.", "The role is in use. Take it from its users and claims, and remove its API tokens."}
 	}
 	return content{redirect: rolesPath + "?done=removed"}, explainChange(d.RemoveRole(r.Context(), role))
