@@ -18,5 +18,6 @@ func hostPath(name string) string { return prefix + "host?name=" + url.QueryEsca
 // blockPath returns the URL of the form that blocks an address.
 func blockPath(address string) string { return prefix + "blocks/new?ip=" + url.QueryEscape(address) }
 
-// helpPath returns the URL of a page of the manual, such as "coverage.md#accept-a-gap".
+// helpPath returns the URL of a page of the manual, such as "coverage.md#accept-a-missing-kind".
+// Pass it a literal, also in templates: package testkit/arch then checks the page and its heading.
 func helpPath(page string) string { return prefix + "help/" + page }

@@ -11,7 +11,7 @@ type settingsForm struct {
 	Name  string // the id of its card, and of its item in the checklist
 	Title string
 	Intro string
-	Help  string // a page of the manual
+	Help  string // the URL of a page of the manual
 
 	fields   []settingsField
 	problems []string // the beginnings of the names of the health conditions that this form can end
@@ -36,7 +36,7 @@ const (
 
 var settingsForms = []settingsForm{
 	{
-		Name: enrolmentItem, Title: "Enrolment password", Help: "enrolment.md",
+		Name: enrolmentItem, Title: "Enrolment password", Help: helpPath("enrolment.md"),
 		Intro: "Only machines that know it can enrol. You needn’t remember it: “Add an agent” puts it into its commands for administrators.",
 		fields: []settingsField{
 			{key: enrolmentPassword, label: "Password"},
@@ -45,7 +45,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: feedsItem, Title: "Feeds of vulnerabilities", Help: "vulnerabilities.md",
+		Name: feedsItem, Title: "Feeds of vulnerabilities", Help: helpPath("vulnerabilities.md"),
 		Intro:    "The master downloads the feeds of your agents’ systems from their publishers, and compares the packages with them.",
 		problems: []string{"feed-"},
 		fields: []settingsField{
@@ -59,7 +59,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "retention", Title: "Retention", Help: "disk.md#set-a-retention",
+		Name: "retention", Title: "Retention", Help: helpPath("disk.md#set-a-retention"),
 		Intro:    "Each node deletes its oldest files once they exceed a limit. Before anything is deleted, this form says what.",
 		problems: []string{"disk-filling", "disk-low", "disk-full", "retention-"},
 		fields: []settingsField{
@@ -70,7 +70,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "backup", Title: "Daily backup", Help: "backup.md#back-up-every-day",
+		Name: "backup", Title: "Daily backup", Help: helpPath("backup.md#back-up-every-day"),
 		Intro:    "The master makes one at once, and then daily. A backup holds all keys, so keep its store private.",
 		problems: []string{"backup-failing", "backup-unprepared"},
 		fields: []settingsField{
@@ -86,7 +86,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "heartbeat", Title: "Heartbeat", Help: "monitoring.md#get-alerted-when-the-cluster-is-dead",
+		Name: "heartbeat", Title: "Heartbeat", Help: helpPath("monitoring.md#get-alerted-when-the-cluster-is-dead"),
 		Intro:    "Create a check at a service such as Healthchecks.io or Uptime Kuma, and let it wait five minutes for a call.",
 		problems: []string{"heartbeat-"},
 		fields: []settingsField{
@@ -96,7 +96,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "syslog", Title: "Syslog", Help: "get-logs-in.md",
+		Name: "syslog", Title: "Syslog", Help: helpPath("get-logs-in.md"),
 		Intro: "Firewalls, switches and other devices without an agent send their logs to any node.",
 		fields: []settingsField{
 			{key: "syslog.networks", label: "Allowed networks", placeholder: "None",
@@ -106,7 +106,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "archives", Title: "Keep all events", Help: "alerts.md#keep-every-event", suggestsWhile: "archives.enabled",
+		Name: "archives", Title: "Keep all events", Help: helpPath("alerts.md#keep-every-event"), suggestsWhile: "archives.enabled",
 		Intro: "Archives let you search the events that raised no alert. They take far more space than alerts.",
 		fields: []settingsField{
 			{key: "archives.enabled", label: "Keep all events", hint: "Searches find the events from the time at which you turn this on."},
@@ -116,7 +116,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "sigma", Title: "SigmaHQ’s rules", Help: "sigma.md#install-the-public-rules", suggestsWhile: "sigma.url",
+		Name: "sigma", Title: "SigmaHQ’s rules", Help: helpPath("sigma.md#install-the-public-rules"), suggestsWhile: "sigma.url",
 		Intro:    "The master downloads these public rules, and checks for a new release each day. They are under the Detection Rule License.",
 		problems: []string{"sigma-stale"},
 		fields: []settingsField{
@@ -125,7 +125,7 @@ var settingsForms = []settingsForm{
 		},
 	},
 	{
-		Name: "links", Title: "Links in messages", Help: "notifications.md",
+		Name: "links", Title: "Links in messages", Help: helpPath("notifications.md"),
 		Intro: "Messages link to their alert in this web UI.",
 		fields: []settingsField{
 			{key: "notifications.page_url", label: "Address of the web UI", placeholder: "Each node’s host name",

@@ -11,6 +11,9 @@ import (
 // helpLink matches a call of helpPath in Go or in a template, and the URL that it returns.
 var helpLink = regexp.MustCompile(`helpPath[ (]"([^"]+)"|/page/help/([\w/-]+\.md[\w#-]*)`)
 
+// computedHelpLink matches a call of helpPath whose page isn't a literal, and so can't be checked.
+var computedHelpLink = regexp.MustCompile(`helpPath\([^"]|\{\{-? ?helpPath [^"]`)
+
 // checkHelpLinks reports the places that lead users to a page or heading that the web UI's help lacks:
 // its own links, and pages that a message cites, because the web UI links those too.
 func checkHelpLinks(root fs.FS, docs *manual) (problems []string, _ error) {
@@ -25,6 +28,9 @@ func checkHelpLinks(root fs.FS, docs *manual) (problems []string, _ error) {
 		}
 		text, err := fs.ReadFile(root, name)
 		for i, line := range strings.Split(string(text), "\n") {
+			if hasComputedHelpLink(line) {
+				problems = append(problems, fmt.Sprintf("%s:%d: helpPath needs a literal, so that its page can be checked", name, i+1))
+			}
 			for _, target := range helpTargets(line) {
 				if err := docs.resolveHelp(target); err != nil {
 					problems = append(problems, fmt.Sprintf("%s:%d: %v", name, i+1, err))
@@ -34,6 +40,11 @@ func checkHelpLinks(root fs.FS, docs *manual) (problems []string, _ error) {
 		return err
 	})
 	return problems, err
+}
+
+func hasComputedHelpLink(line string) bool {
+	isCall := strings.Contains(line, "helpPath") && !strings.HasPrefix(line, "func helpPath(")
+	return isCall && computedHelpLink.MatchString(line)
 }
 
 // helpTargets returns the pages that a line names outside its comment, as paths from the root of the module.
