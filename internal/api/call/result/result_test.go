@@ -74,41 +74,6 @@ func TestOutcome_EmptyEncodesAsError(t *testing.T) {
 	}
 }
 
-func TestOf(t *testing.T) {
-	plain := func(body string) Outcome { return Outcome{Result: &Plain{Body: json.RawMessage(body)}} }
-	listed := &Affected{Total: 1}
-	tests := []struct {
-		name string
-		v    any
-		want Outcome
-	}{
-		{"object", map[string]int{"a": 1}, plain(`{"a":1}`)},
-		{"JSON", json.RawMessage(`{"a": 1}`), plain(`{"a":1}`)},
-		{"text of an object", `{"a": 1}`, plain(`{"a": 1}`)},
-		{"text", "restarting", plain(`{"message":"restarting"}`)},
-		{"result", listed, Outcome{Result: listed}},
-	}
-	for _, tc := range tests {
-		t.Run(tc.name, func(t *testing.T) {
-			if diff := cmp.Diff(tc.want, Of(tc.v)); diff != "" {
-				t.Error(diff)
-			}
-		})
-	}
-	for _, v := range []any{1, []string{"a"}, nil, "[1]", "12"} {
-		if o := Of(v); !errcode.Has(o.Err, errcode.Unspecified) || o.Result != nil {
-			t.Errorf("%v: %v", v, o)
-		}
-	}
-	numbered := errcode.New(errcode.UnknownAgent, nil)
-	if o := Of(numbered); o.Err != numbered {
-		t.Errorf("%v", o)
-	}
-	if o := Of(7); o.Err.Extra != "the result is a int, not an object" {
-		t.Errorf("the type is not named: %v", o.Err)
-	}
-}
-
 func TestObject_KeepsItsOrder(t *testing.T) {
 	const text = `{"b": 1, "a": {"z": [1, 2], "y": "\u00e9 ]}"}, "c": null}`
 	var o Object

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"testudo/internal/installation/errcode"
 )
 
 // Time is a timestamp with microsecond precision that is encoded as
@@ -156,34 +154,4 @@ func isName(s string) bool {
 		}
 	}
 	return s != "" && len(s) <= maxCallable
-}
-
-// Of converts a function's return value to an Outcome. It accepts a Result, a
-// *errcode.Error, a value that encodes to a JSON object, or a string. A string that holds
-// a JSON object is used as the body; a string that isn't JSON becomes {"message": …}.
-// Anything else gives error 1000.
-func Of(v any) Outcome {
-	switch v := v.(type) {
-	case Result:
-		return Outcome{Result: v}
-	case *errcode.Error:
-		return Outcome{Err: v}
-	case string:
-		return ofText(v)
-	}
-	plain, err := NewPlain(v)
-	if err != nil {
-		return Outcome{Err: errcode.Wrap(errcode.Unspecified, fmt.Sprintf("the result is a %T, not an object", v), err)}
-	}
-	return Outcome{Result: plain}
-}
-
-func ofText(s string) Outcome {
-	if _, err := ReadObject([]byte(s), Limits{}); err == nil {
-		return Outcome{Result: &Plain{Body: json.RawMessage(s)}}
-	}
-	if json.Valid([]byte(s)) {
-		return Outcome{Err: errcode.New(errcode.Unspecified, "the result is text that holds JSON, but not an object")}
-	}
-	return Of(map[string]string{"message": s})
 }
