@@ -87,7 +87,7 @@ type acceptPage struct {
 // accept shows the form for an acceptance, and saves it. After a refusal, the form keeps its values.
 func (h *Handler) accept(r *request) (content, error) {
 	if !fleetapi.MayAccept(r.who.Permissions) {
-		return content{}, &problem{http.StatusForbidden, "You may not accept findings.", denied("", fleetapi.AcceptAction).Text}
+		return content{}, forbidden("accept findings", fleetapi.AcceptAction)
 	}
 	p := &acceptPage{Form: r.PostForm, Groups: h.groupNames(r)}
 	form := content{template: "accept", title: "Accept findings", data: p, still: true}
@@ -97,7 +97,7 @@ func (h *Handler) accept(r *request) (content, error) {
 		return form, nil
 	}
 	err := h.saveAcceptance(r)
-	mistakes := []errcode.Code{0, errcode.InvalidAcceptance, errcode.UnknownAgent, errcode.GroupAbsent} // 0 violates the contract
+	mistakes := []errcode.Code{invalidRequest, errcode.InvalidAcceptance, errcode.UnknownAgent, errcode.GroupAbsent}
 	switch f, _ := errcode.As(err); {
 	case f == nil:
 		return content{redirect: acceptancesPath + "?done=accepted"}, err

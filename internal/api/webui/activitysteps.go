@@ -51,7 +51,8 @@ func (s *stream) steps(start time.Time) (steps []*activityStep) {
 			break
 		}
 		key := likeness{e.Rule, sourceOfAlert(e.values), agentCondition(&e.Row), strings.Join(accountNames(e.values), "\n"), e.gist()}
-		rows, keys = append(rows, e), append(keys, key)
+		rows = append(rows, e)
+		keys = append(keys, key)
 		if variants[key.coarse()] == nil {
 			variants[key.coarse()] = map[likeness]bool{}
 		}

@@ -90,7 +90,11 @@ func (s *stream) read(find finder) error {
 	}
 	for rereads := 0; ; rereads++ {
 		s.take(batch)
-		if batch.Older == "" || rereads == maxRereads || !s.removeFloods() {
+		if batch.Older == "" || rereads == maxRereads {
+			return nil
+		}
+		hadFloods := s.removeFloods()
+		if !hadFloods {
 			return nil
 		}
 		if s.hasAllOtherRows() {
@@ -209,7 +213,8 @@ func (s *stream) floodSteps(find finder, start time.Time) (steps []*activityStep
 		return nil, nil
 	}
 	counted := s.Result
-	if isWhole := start.IsZero() && s.before.IsZero(); !isWhole || !s.foldsWholeRules() {
+	isWholePeriod := start.IsZero() && s.before.IsZero()
+	if !isWholePeriod || !s.foldsWholeRules() {
 		q, ok := s.pageQuery(start, anyFlood(s.floods))
 		if !ok {
 			return nil, nil

@@ -38,7 +38,9 @@ func (h *Handler) addAgent(r *request) (content, error) {
 		return content{}, denied("the commands that add an agent", agentCreate)
 	}
 	p := &addAgentPage{Query: filled(r.URL.Query(), "system", "address", "group", "default", "name")}
-	system, group, groups := cmp.Or(p.Query.Get("system"), agentsetup.Systems[0]), p.Query.Get("group"), h.groupNames(r)
+	system := cmp.Or(p.Query.Get("system"), agentsetup.Systems[0])
+	group := p.Query.Get("group")
+	groups := h.groupNames(r)
 	if !slices.Contains(agentsetup.Systems, system) {
 		return content{}, badFilter("The system must be one of " + strings.Join(agentsetup.Systems, ", ") + ".")
 	}
@@ -77,7 +79,8 @@ func (h *Handler) addAgent(r *request) (content, error) {
 		for _, note := range setup.Notes {
 			p.Notes = append(p.Notes, sentence(strings.ReplaceAll(note, "this machine", "the machine of "+h.cfg.Node)))
 		}
-		if p.HasPassword = setup.Password != ""; p.HasPassword && o.HidePassword {
+		p.HasPassword = setup.Password != ""
+		if p.HasPassword && o.HidePassword {
 			p.Placeholder = agentsetup.Placeholder
 		}
 	}

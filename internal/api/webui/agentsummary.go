@@ -103,15 +103,9 @@ func (h *Handler) summarise(r *request, a agentItem) (*agentSummary, error) {
 	return s, nil
 }
 
-// whyUnknown returns the sentences of a failure.
-func (h *Handler) whyUnknown(err error) string {
-	p := h.explain(err)
-	return p.Title + " " + p.Text
-}
-
 func (h *Handler) patchesOf(r *request, a agentItem) patchesCard {
 	if !slices.Contains(a.reports, "vulnerabilities") {
-		return patchesCard{Unknown: h.whyUnknown(denied("its vulnerabilities", findingsRead))}
+		return patchesCard{Unknown: h.describeFailure(denied("its vulnerabilities", findingsRead))}
 	}
 	p := &fleetPage{fleetList: findingLists["updates"], root: a.Path() + "/vulnerabilities", Agent: &a}
 	p.Query = url.Values{}
@@ -120,7 +114,7 @@ func (h *Handler) patchesOf(r *request, a agentItem) patchesCard {
 	case errcode.Has(err, errcode.NoScanner):
 		return patchesCard{Unknown: "Scanning for vulnerabilities is off."}
 	case err != nil:
-		return patchesCard{Unknown: h.whyUnknown(err)}
+		return patchesCard{Unknown: h.describeFailure(err)}
 	case p.Covered == 0:
 		reason := "it hasn’t reported its packages yet"
 		if lacks := p.LacksOf(false); len(lacks) > 0 {
@@ -135,12 +129,12 @@ func (h *Handler) fileChangesOf(r *request, a agentItem) (c filesCard) {
 	query := alertquery.All(a.entity().condition, fileChanges)
 	f, err := parseAlertFilter(url.Values{"query": {query}, "since": {"7d"}, "view": {listView}})
 	if err != nil {
-		return filesCard{Unknown: h.whyUnknown(err)}
+		return filesCard{Unknown: h.describeFailure(err)}
 	}
 	q := f.selection()
 	q.Rows, q.JSON, q.Count = changesRead, true, true
 	if c.Changes, err = h.findAlerts(r, f, q); err != nil {
-		return filesCard{Unknown: h.whyUnknown(err)}
+		return filesCard{Unknown: h.describeFailure(err)}
 	}
 	for _, row := range c.Changes.Rows {
 		values := alertValues(row.JSON)
@@ -162,9 +156,9 @@ func (h *Handler) fileChangesOf(r *request, a agentItem) (c filesCard) {
 func (h *Handler) whyAbsent(v *agentView, err error, total int, s dataSource, what string) string {
 	switch {
 	case err != nil:
-		return h.whyUnknown(err)
+		return h.describeFailure(err)
 	case v.Absent != nil:
-		return h.whyUnknown(v.Absent)
+		return h.describeFailure(v.Absent)
 	case total == 0:
 		return v.unreported(s, what).Title
 	}
@@ -180,7 +174,7 @@ func (h *Handler) policiesOf(r *request, a agentItem) policiesCard {
 func (h *Handler) blindSpotsOf(r *request, a agentItem) (c blindCard) {
 	switch report, err := h.coverageOf(r, coverage.Query{Agent: a.ID}); {
 	case err != nil:
-		c.Unknown = append(c.Unknown, h.whyUnknown(err))
+		c.Unknown = append(c.Unknown, h.describeFailure(err))
 	case len(report.Hosts) != 1:
 		c.Unknown = append(c.Unknown, "No node knows which events it reports.")
 	case report.Hosts[0].Unknown != "":
@@ -190,7 +184,7 @@ func (h *Handler) blindSpotsOf(r *request, a agentItem) (c blindCard) {
 	}
 	var answer struct{ Data source.List }
 	if err := h.get(r, "/sources?match="+a.ID, &answer); err != nil {
-		c.Unknown = distinct.Append(c.Unknown, h.whyUnknown(err))
+		c.Unknown = distinct.Append(c.Unknown, h.describeFailure(err))
 	}
 	for _, g := range answer.Data.Gaps {
 		c.Unknown = append(c.Unknown, "The sources at "+g.Node+" are unknown: "+g.Reason+".")

@@ -22,12 +22,6 @@ const (
 	agentsTarget = "agents:" // and ids, separated by commas
 )
 
-// invalidRequest is the code of the API's refusal of a request that doesn't fit its schema.
-const invalidRequest errcode.Code = 0
-
-// maxNamedTargets is the number of agents that a target's label names.
-const maxNamedTargets = 3
-
 var blockDurations = []option{
 	{Value: "15m", Name: "15 minutes"},
 	{Value: "1h", Name: "1 hour"},
@@ -50,7 +44,7 @@ type blockFormPage struct {
 // newBlock shows the form for a block, and places it. After a refusal, the form keeps its values.
 func (h *Handler) newBlock(r *request) (content, error) {
 	if !r.mayBlock() {
-		return content{}, &problem{http.StatusForbidden, "You may not block addresses.", denied("", rbac.Block).Text}
+		return content{}, forbidden("block addresses", rbac.Block)
 	}
 	if r.Method != http.MethodPost {
 		form := filled(r.URL.Query(), "ip", "agent", "reason", "back")
@@ -129,16 +123,13 @@ func (h *Handler) agentTargets(r *request, words []string) []option {
 	}
 	names := ids
 	var found affected[struct{ ID, Name string }]
-	if err := h.get(r, "/agents?select=name&agents_list="+strings.Join(ids, ","), &found); err == nil && len(found.Data.Items) > 0 {
+	err := h.get(r, "/agents?select=name&agents_list="+strings.Join(ids, ","), &found)
+	if err == nil && len(found.Data.Items) > 0 { // otherwise the ids serve as names
 		ids, names = nil, nil
 		for _, a := range found.Data.Items {
 			ids = append(ids, a.ID)
 			names = append(names, a.Name)
 		}
 	}
-	label := strings.Join(names[:min(len(names), maxNamedTargets)], ", ")
-	if len(names) > maxNamedTargets {
-		label += " and " + number(len(names)-maxNamedTargets) + " more"
-	}
-	return []option{{Value: agentsTarget + strings.Join(ids, ","), Name: label}}
+	return []option{{Value: agentsTarget + strings.Join(ids, ","), Name: firstFew(names)}}
 }

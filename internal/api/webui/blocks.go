@@ -129,10 +129,12 @@ type blockPage struct {
 
 // backOf returns the view that a parameter names, or "" unless it is a view on this host.
 func backOf(values url.Values) string {
-	if back := values.Get("back"); returnAddress(back) != "/" || back == "/" {
-		return returnAddress(back)
+	back := values.Get("back")
+	checked := returnAddress(back)
+	if checked == "/" && back != "/" { // returnAddress has refused it
+		return ""
 	}
-	return ""
+	return checked
 }
 
 func (h *Handler) block(r *request) (content, error) {

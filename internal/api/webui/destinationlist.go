@@ -69,7 +69,7 @@ func requireDestinationRight(r *request) error {
 	if settingsapi.MayChange(r.who.Permissions) {
 		return nil
 	}
-	return &problem{http.StatusForbidden, "You may not change or test destinations.", denied("", settingsapi.ToChange.Action).Text}
+	return forbidden("change or test destinations", settingsapi.ToChange.Action)
 }
 
 // destinationRefusal returns the reason for a refusal that the user can mend, or else "".
@@ -87,6 +87,7 @@ func destinationRefusal(err error) string {
 	return ""
 }
 
+// isEverywhere reports whether a change of settings is in force on all nodes, without a warning.
 func isEverywhere(o *settingsapi.Outcome) bool {
 	isMissing := func(n settingsapi.NodeState) bool { return n.State != settingsapi.InForce }
 	return len(o.Warnings) == 0 && !slices.ContainsFunc(o.Nodes, isMissing)

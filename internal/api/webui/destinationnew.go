@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -105,7 +106,9 @@ func (f *destinationForm) refuse(err error, posted url.Values) bool {
 // silently select all agents.
 func (h *Handler) addChoices(r *request, f *destinationForm) {
 	ticked := f.Values["groups"]
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(h.groupNames(r), ticked)))) {
+	groups := slices.Concat(h.groupNames(r), ticked)
+	sort.Strings(groups)
+	for _, name := range slices.Compact(groups) {
 		f.Groups = append(f.Groups, option{name, name, slices.Contains(ticked, name)})
 	}
 	for _, name := range destinationapi.SyslogProtocols {

@@ -68,11 +68,6 @@ func securityRequest(function string, args directory.Args) (method, target strin
 	return op.Method, path + "?" + query.Encode(), body
 }
 
-// forbidden returns the error for a user who may not make a change. what completes the sentence "You may not".
-func forbidden(what, action string) *problem {
-	return &problem{http.StatusForbidden, "You may not " + what + ".", denied("", action).Text}
-}
-
 // explainChange turns the directory's own errors into problems.
 func explainChange(err error) error {
 	if errors.Is(err, directory.ErrExceeds) {

@@ -35,10 +35,7 @@ func (h *Handler) involvementOf(r *request, a *activity) *involvement {
 		for {
 			list := h.openRowsFor(r, query, level, limit)
 			if list == nil || list.Done || time.Now().After(deadline) {
-				v.IsUnknown = v.IsUnknown || list == nil || !list.Complete()
-				if list != nil && !list.Done {
-					v.Resume = address(r.URL.EscapedPath(), r.URL.Query(), "did", "")
-				}
+				v.noteLacks(r, list)
 				return list
 			}
 		}
@@ -58,6 +55,16 @@ func (h *Handler) involvementOf(r *request, a *activity) *involvement {
 	}
 	v.Others = own.withRows(rows[:min(len(rows), rowsInCard)])
 	return v
+}
+
+// noteLacks marks v as incomplete if the search of a list has failed, has gaps or isn't done. list may be nil.
+func (v *involvement) noteLacks(r *request, list *alertList) {
+	if list == nil || !list.Complete() {
+		v.IsUnknown = true
+	}
+	if list != nil && !list.Done {
+		v.Resume = address(r.URL.EscapedPath(), r.URL.Query(), "did", "")
+	}
 }
 
 // splitByIncidents returns the incidents among all that share alerts with an entity's own rows, and the own

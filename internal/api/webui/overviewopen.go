@@ -2,6 +2,7 @@ package webui
 
 import (
 	"slices"
+	"sort"
 	"time"
 
 	"testudo/internal/analysis/event"
@@ -66,7 +67,8 @@ func (h *Handler) openAlerts(r *request) *openAlerts {
 		otherHosts = append(otherHosts, row.Hosts...)
 	}
 	if !list.Folded.More {
-		o.otherHosts = slices.Compact(slices.Sorted(slices.Values(otherHosts)))
+		sort.Strings(otherHosts)
+		o.otherHosts = slices.Compact(otherHosts)
 	}
 	o.others = o.others[:min(len(o.others), itemsPerCard)]
 	o.setHigh(list, high)

@@ -10,6 +10,9 @@ import (
 	"testudo/internal/installation/errcode"
 )
 
+// invalidRequest is the code of the API's refusal of a request that doesn't fit its schema.
+const invalidRequest errcode.Code = 0
+
 // problem is an error that is shown to the user verbatim, in place of a view.
 type problem struct {
 	Status int    // the HTTP status
@@ -21,6 +24,11 @@ func (p *problem) Error() string { return p.Title }
 
 var errStaleForm = &problem{http.StatusForbidden, "Nothing was changed.",
 	"The form was out of date or came from another site. Go back, reload the page and try again."}
+
+// forbidden returns the error for a user who may not make a change. what completes the sentence "You may not".
+func forbidden(what, action string) *problem {
+	return &problem{http.StatusForbidden, "You may not " + what + ".", denied("", action).Text}
+}
 
 func notFound(*request) (content, error) {
 	return content{}, &problem{http.StatusNotFound, "There is no such page.", "Check the address, or choose a view in the menu."}
@@ -80,4 +88,10 @@ func (h *Handler) logFailure(err error) {
 	if !errors.Is(err, context.Canceled) {
 		h.failures.Fail(h.cfg.Log, slog.LevelError, "Can't serve a request for the operators' page.", slog.Any("error", err))
 	}
+}
+
+// describeFailure returns the title and the text of err's problem, for a view that shows it as a note.
+func (h *Handler) describeFailure(err error) string {
+	p := h.explain(err)
+	return p.Title + " " + p.Text
 }

@@ -2,11 +2,11 @@ package webui
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"testudo/internal/api/access/directory"
 	"testudo/internal/api/access/userdb"
+	"testudo/internal/platform/distinct"
 )
 
 // builtInRoles describes the default roles, whose policies the API can't change.
@@ -140,8 +140,8 @@ func describeActions(actions []string) string {
 	for _, action := range actions {
 		words := actionWords[action]
 		verb := cmp.Or(words.verb, "use")
-		verbs = appendNew(verbs, verb)
-		objects[verb] = appendNew(objects[verb], cmp.Or(words.object, action))
+		verbs = distinct.Append(verbs, verb)
+		objects[verb] = distinct.Append(objects[verb], cmp.Or(words.object, action))
 	}
 	phrases := make([]string, len(verbs))
 	for i, verb := range verbs {
@@ -157,7 +157,7 @@ func describeResources(resources []string) string {
 			return strings.Join(phrases, ", ") + " and " + number(len(resources)-i) + " more"
 		}
 		if resource != "*:*:*" {
-			phrases = appendNew(phrases, describeResource(resource))
+			phrases = distinct.Append(phrases, describeResource(resource))
 		}
 	}
 	return strings.Join(phrases, ", ")
@@ -174,11 +174,4 @@ func describeResource(resource string) string {
 		return words.all
 	}
 	return words.one + " " + name
-}
-
-func appendNew(list []string, text string) []string {
-	if slices.Contains(list, text) {
-		return list
-	}
-	return append(list, text)
 }

@@ -148,15 +148,12 @@ func (c *settingsCard) OffersRandom() bool {
 }
 
 // IsEverywhere reports whether the change is in force on all nodes, without a warning.
-func (c *settingsCard) IsEverywhere() bool {
-	isMissing := func(n settingsapi.NodeState) bool { return n.State != settingsapi.InForce }
-	return len(c.Outcome.Warnings) == 0 && !slices.ContainsFunc(c.Outcome.Nodes, isMissing)
-}
+func (c *settingsCard) IsEverywhere() bool { return isEverywhere(c.Outcome) }
 
 // saveSettings saves one form, and shows the tab with the result in that form's card.
 func (h *Handler) saveSettings(r *request) (content, error) {
 	if !settingsapi.MayChange(r.who.Permissions) {
-		return content{}, &problem{http.StatusForbidden, "You may not change the settings.", denied("", settingsapi.ToChange.Action).Text}
+		return content{}, forbidden("change the settings", settingsapi.ToChange.Action)
 	}
 	form := findSettingsForm(r.PostForm.Get("form"))
 	if form == nil {
@@ -209,7 +206,7 @@ func (c *settingsCard) changes(r *request) []settingsapi.KeyChange {
 	return changes
 }
 
-// updateSettings returns nil with an error.
+// updateSettings saves the changes. The outcome is nil if there is an error.
 func (h *Handler) updateSettings(r *request, changes []settingsapi.KeyChange) (*settingsapi.Outcome, error) {
 	body := must(json.Marshal(map[string][]settingsapi.KeyChange{"changes": changes}))
 	var answer struct{ Data settingsapi.Outcome }

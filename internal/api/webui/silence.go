@@ -71,7 +71,7 @@ type silenceOutcome struct {
 // any other one only updates the draft.
 func (h *Handler) silence(r *request) (content, error) {
 	if !r.who.Permissions.Allows(rulesUpdate, "*:*:*") {
-		return content{}, &problem{http.StatusForbidden, "You may not silence alerts.", denied("", rulesUpdate).Text}
+		return content{}, forbidden("silence alerts", rulesUpdate)
 	}
 	set, err := h.readableRuleset(r)
 	if err != nil {

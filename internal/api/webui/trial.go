@@ -57,7 +57,7 @@ func (r *request) mayTryLogs() bool { return r.who.Permissions.Allows(logtestRun
 func (h *Handler) tryLogs(r *request) (content, error) {
 	may := r.who.Permissions
 	if !r.mayTryLogs() {
-		return content{}, &problem{http.StatusForbidden, "You may not try logs.", denied("", logtestRun).Text}
+		return content{}, forbidden("try logs", logtestRun)
 	}
 	set := h.loadedRules()
 	if set == nil {

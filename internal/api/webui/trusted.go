@@ -48,7 +48,7 @@ func (h *Handler) trusted(r *request) (content, error) {
 // newTrusted shows the form for a trusted address, and adds it. After a refusal, the form keeps its values.
 func (h *Handler) newTrusted(r *request) (content, error) {
 	if !editapi.MayTrust(r.who.Permissions) {
-		return content{}, &problem{http.StatusForbidden, "You may not trust addresses.", denied("", editapi.TrustAction).Text}
+		return content{}, forbidden("trust addresses", editapi.TrustAction)
 	}
 	values := r.URL.Query()
 	if r.Method == http.MethodPost {
@@ -59,7 +59,8 @@ func (h *Handler) newTrusted(r *request) (content, error) {
 		body := must(json.Marshal(map[string]string{"ip": form.IP, "reason": form.Reason}))
 		err := h.do(r, http.MethodPost, "/trusted-addresses", body, nil)
 		refusal, _ := errcode.As(err)
-		if refusal == nil || refusal.Code != errcode.InvalidTrust && refusal.Code != invalidRequest {
+		isMistake := refusal != nil && (refusal.Code == errcode.InvalidTrust || refusal.Code == invalidRequest)
+		if !isMistake {
 			return content{redirect: trustedPath + "?done=added"}, err
 		}
 		form.Refusal = sentence(refusal.Message())

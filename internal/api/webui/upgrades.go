@@ -194,6 +194,5 @@ func (h *Handler) explainUpgrade(err error) string {
 	if errcode.Has(err, errcode.SocketMissing) {
 		return "Upgrades are turned off on a node, or its settings for them have a mistake. The view Nodes and that node’s log say more."
 	}
-	p := h.explain(err)
-	return p.Title + " " + p.Text
+	return h.describeFailure(err)
 }

@@ -41,7 +41,7 @@ func (m *Master) Offer(s *session.Session, mux *session.Mux) func(context.Contex
 
 // send gives a worker the tokens, and takes over the removals that only the worker knows. A joined
 // worker gets only the removed tokens. So it knows a valid token's hash only if it has seen the
-// secret, with which it could remove the token anyway.
+// secret, with which it could remove the token anyway. After a failure, the caller sends again.
 func (m *Master) send(ctx context.Context, s *session.Session) (isStored bool) {
 	ctx, cancel := context.WithTimeout(ctx, sendTime)
 	defer cancel()
@@ -54,12 +54,17 @@ func (m *Master) send(ctx context.Context, s *session.Session) (isStored bool) {
 	}
 	payload, _ := json.Marshal(all) // can't fail
 	reply, err := fanout.Send(ctx, s, cmdTokens, payload, maxMessage)
-	var state workerState
-	if err != nil || json.Unmarshal(reply, &state) != nil {
+	if err != nil {
 		return false
 	}
-	if len(state.Removed) > 0 && m.repeatRemovals(ctx, s.Name(), state.Removed) != nil {
+	var state workerState
+	if err := json.Unmarshal(reply, &state); err != nil {
 		return false
+	}
+	if len(state.Removed) > 0 {
+		if err := m.repeatRemovals(ctx, s.Name(), state.Removed); err != nil {
+			return false
+		}
 	}
 	return !state.Unsaved
 }

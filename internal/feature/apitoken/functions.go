@@ -71,8 +71,9 @@ func (m *Master) callerOf(ctx context.Context, c *dapi.Call) (caller, error) {
 
 func (c caller) mayRemove(t token) bool {
 	maker := c.db.UserOf(t.MakerRef)
-	isOwn := c.User == t.user() || maker != nil && maker.Name == c.User
-	return isOwn || c.revokes()
+	isMaker := maker != nil && maker.Name == c.User
+	isToken := c.User == t.user()
+	return isMaker || isToken || c.revokes()
 }
 
 func (c caller) revokes() bool { return c.Permissions.Allows("security:revoke", "*:*:*") }

@@ -80,7 +80,8 @@ func (m *master) skipsGroups(settings config.SSO) bool {
 // learnRefusedGroups reports whether a sign-on has failed only for groupsScope, which later ones then
 // leave out. It asks the provider itself, because anybody can come back with that error.
 func (m *master) learnRefusedGroups(ctx context.Context, settings config.SSO, back Return) bool {
-	if back.Error != invalidScope || len(settings.Scopes) > 0 || strings.HasSuffix(back.Ticket, withoutGroupsMark) {
+	hasUsualScopes := len(settings.Scopes) == 0 && !strings.HasSuffix(back.Ticket, withoutGroupsMark)
+	if back.Error != invalidScope || !hasUsualScopes {
 		return false
 	}
 	if m.skipsGroups(settings) { // another sign-on has found it out meanwhile
@@ -89,7 +90,11 @@ func (m *master) learnRefusedGroups(ctx context.Context, settings config.SSO, ba
 	ctx, cancel := context.WithTimeout(ctx, providerTime)
 	defer cancel()
 	p, err := m.discovery.get(ctx, settings)
-	if err != nil || !p.refusesScopes(ctx) || p.withoutGroups().refusesScopes(ctx) {
+	if err != nil {
+		return false
+	}
+	refusesOnlyGroups := p.refusesScopes(ctx) && !p.withoutGroups().refusesScopes(ctx)
+	if !refusesOnlyGroups {
 		return false
 	}
 	m.groupsRefused.Store(new(applicationOf(settings)))

@@ -32,13 +32,19 @@ func (d *Directory) AddRole(ctx context.Context, name string, policies []rbac.Po
 	return nil
 }
 
-// link gives a role a policy, which it adds unless it is among the existing ones.
-func (d *Directory) link(ctx context.Context, role Item, p rbac.Policy, existing []Item) (err error) {
-	var policy Item
+// findOrAddPolicy returns the existing policy with the definition p, or else adds one.
+func (d *Directory) findOrAddPolicy(ctx context.Context, p rbac.Policy, existing []Item) (Item, error) {
 	i := slices.IndexFunc(existing, func(item Item) bool { return slices.Equal(item.Policy.parsed().JSON(), p.JSON()) })
 	if i >= 0 {
-		policy = existing[i]
-	} else if policy, err = d.addOne(ctx, "add_policy", Args{"name": policyName(p), "policy": p}); err != nil {
+		return existing[i], nil
+	}
+	return d.addOne(ctx, "add_policy", Args{"name": policyName(p), "policy": p})
+}
+
+// link gives a role a policy.
+func (d *Directory) link(ctx context.Context, role Item, p rbac.Policy, existing []Item) error {
+	policy, err := d.findOrAddPolicy(ctx, p, existing)
+	if err != nil {
 		return err
 	}
 	_, err = d.call(ctx, "set_role_policy", Args{"role_id": ids(role.ID), "policy_ids": ids(policy.ID)})
@@ -75,17 +81,17 @@ var ErrExceeds = errors.New("you can't give rights that you don't have")
 // CheckGrant returns ErrExceeds unless a caller with the permissions own may hand out the
 // policies. A caller with all rights of the role administrator may hand out any.
 func (d *Directory) CheckGrant(ctx context.Context, own rbac.Permissions, policies []rbac.Policy) error {
-	err := checkCovered(own, policies)
-	if errors.Is(err, ErrExceeds) && d.checkCovers(ctx, own, []int{administrator}) == nil {
-		return nil
-	}
-	return err
+	return d.exemptAdministrator(ctx, own, checkCovered(own, policies))
 }
 
 // CheckRoles is like CheckGrant, for all roles that a user is to have. Taking a role away needs
 // the check too, because that role may deny something.
 func (d *Directory) CheckRoles(ctx context.Context, own rbac.Permissions, roles []int) error {
-	err := d.checkCovers(ctx, own, roles)
+	return d.exemptAdministrator(ctx, own, d.checkCovers(ctx, own, roles))
+}
+
+// exemptAdministrator returns err, or nil if err is ErrExceeds and own has all rights of the role administrator.
+func (d *Directory) exemptAdministrator(ctx context.Context, own rbac.Permissions, err error) error {
 	if errors.Is(err, ErrExceeds) && d.checkCovers(ctx, own, []int{administrator}) == nil {
 		return nil
 	}

@@ -26,7 +26,8 @@ func CheckNew(text string) error {
 	}
 	isSymbol := func(r rune) bool { return r > unicode.MaxASCII || !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	isMixed := has('a', 'z') && has('A', 'Z') && has('0', '9') && strings.ContainsFunc(text, isSymbol)
-	if length < MinPassphrase && !isMixed || strings.Contains(text, "\n") {
+	isStrong := length >= MinPassphrase || isMixed
+	if !isStrong || strings.Contains(text, "\n") {
 		return errcode.New(errcode.WeakPassword, nil)
 	}
 	return nil

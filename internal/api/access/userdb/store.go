@@ -167,7 +167,10 @@ func (s *Store) read(ctx context.Context) (snapshot *Snapshot, err error) {
 // request. It returns once they are readable or gone, or ctx has ended. It changes no sound file.
 func (s *Store) Verify(ctx context.Context) {
 	for !s.isMissing(File) && !s.isSound(ctx) {
-		if _, err := s.Read(ctx); err == nil || !lifecycle.Sleep(ctx, verifyInterval) {
+		if _, err := s.Read(ctx); err == nil {
+			return
+		}
+		if !lifecycle.Sleep(ctx, verifyInterval) {
 			return
 		}
 	}

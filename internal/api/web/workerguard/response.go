@@ -24,17 +24,23 @@ const relayTime = 10 * time.Second
 // node runs Wazuh.
 func ResponseRequest(c response.Command) (dapi.Request, error) {
 	request := dapi.Request{
-		Function: dapi.Callable("wazuh.active_response", "run_command"),
-		Type:     dapi.DistributedMaster, Services: []string{home.DatabaseDaemon, home.ListenerDaemon}, Permissions: rbac.All(), Timeout: relayTime,
-		User: agentapi.ResponseUser,
+		Function:    dapi.Callable("wazuh.active_response", "run_command"),
+		Type:        dapi.DistributedMaster,
+		Services:    []string{home.DatabaseDaemon, home.ListenerDaemon},
+		Permissions: rbac.All(),
+		Timeout:     relayTime,
+		User:        agentapi.ResponseUser,
 	}
 	agents := make([]string, len(c.Agents))
 	for i, id := range c.Agents {
 		agents[i] = fmt.Sprintf("%03d", id)
 	}
 	err := errors.Join(
-		request.Args.Set("agent_list", agents), request.Args.Set("command", c.Name),
-		request.Args.Set("arguments", append([]string{}, c.Arguments...)), request.Args.Set("alert", c.Alert))
+		request.Args.Set("agent_list", agents),
+		request.Args.Set("command", c.Name),
+		request.Args.Set("arguments", append([]string{}, c.Arguments...)),
+		request.Args.Set("alert", c.Alert),
+	)
 	return request, err
 }
 
@@ -43,8 +49,11 @@ func ResponseRequest(c response.Command) (dapi.Request, error) {
 func (g *Guard) checkResponse(ctx context.Context, r *dapi.Request) error {
 	var agents []string
 	var c response.Command
-	err := errors.Join(json.Unmarshal(r.Args.Get("agent_list"), &agents), json.Unmarshal(r.Args.Get("command"), &c.Name),
-		json.Unmarshal(r.Args.Get("arguments"), &c.Arguments))
+	err := errors.Join(
+		json.Unmarshal(r.Args.Get("agent_list"), &agents),
+		json.Unmarshal(r.Args.Get("command"), &c.Name),
+		json.Unmarshal(r.Args.Get("arguments"), &c.Arguments),
+	)
 	if err != nil {
 		return errcode.RunOnMasterOrLogIn(g.cfg.Node)
 	}

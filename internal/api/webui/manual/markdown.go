@@ -69,7 +69,8 @@ func anchorOf(heading string) string {
 // descendants returns all nodes below parent, in the order of the text.
 func descendants(parent ast.Node) (nodes []ast.Node) {
 	for child := range parent.Children() {
-		nodes = append(append(nodes, child), descendants(child)...)
+		nodes = append(nodes, child)
+		nodes = append(nodes, descendants(child)...)
 	}
 	return nodes
 }
