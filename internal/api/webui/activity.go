@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// patience is how long a view waits for its searches, before it shows what they have found.
-	patience = 3 * time.Second
+	// searchWait is how long a view waits for its searches, before it shows what they have found.
+	searchWait = 3 * time.Second
 
 	// maxExcludedRules keeps the query for the archives within its limits.
 	maxExcludedRules = 50
@@ -42,9 +42,9 @@ type activity struct {
 // finder runs one search of a view.
 type finder func(alertsearch.Query) (*alertsearch.Result, error)
 
-// patientFinder returns a finder that repeats its searches until they are done, or patience has ended.
+// patientFinder returns a finder that repeats its searches until they are done, or searchWait has passed.
 func (h *Handler) patientFinder(ctx context.Context, who alertsearch.User, now time.Time) finder {
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(searchWait)
 	return func(q alertsearch.Query) (*alertsearch.Result, error) {
 		q.Now = now
 		for {

@@ -132,9 +132,9 @@ func (a *activity) companionsBy(title, field string) *companions {
 	return c
 }
 
-// Keeping says for which periods the timeline has the events without an alert. It leaves out what
+// ArchiveNotes says for which periods the timeline has the events without an alert. It leaves out what
 // the notices about the alerts say too.
-func (a *activity) Keeping() []string {
+func (a *activity) ArchiveNotes() []string {
 	if !a.Events.Done {
 		return []string{"Events without an alert haven’t all been searched yet."}
 	}

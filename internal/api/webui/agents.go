@@ -117,7 +117,7 @@ var (
 	}
 	configOptions = []option{{Name: "Any"}, {Value: "synced", Name: "In sync"}, {Value: "behind", Name: "Out of sync"}}
 
-	// sortFields maps the page's names of columns to the API's.
+	// sortFields maps the view's names of columns to the API's.
 	sortFields = map[string]string{"name": "name", "state": "status", "seen": "lastKeepAlive", "node": "node_name", "id": "id"}
 
 	// searchable matches the texts that can be part of an agent's name or address. Such
@@ -200,7 +200,7 @@ func (h *Handler) findAgents(r *request, p *agentsPage) error {
 	return err
 }
 
-// apiQuery converts the page's filters and sort order to query parameters for GET /agents.
+// apiQuery converts the view's filters and sort order to query parameters for GET /agents.
 // It returns nil if no agent can match.
 func (p *agentsPage) apiQuery() (url.Values, error) {
 	query := url.Values{}

@@ -23,10 +23,10 @@ const (
 	hostKind    entityKind = "host"
 )
 
-// responses selects the agents' reports of active responses. An address's view leaves them out: after
+// responsesQuery selects the agents' reports of active responses. An address's view leaves them out: after
 // a block, the address would otherwise seem to have just been on every host. The shipped rules and Wazuh's
 // have the same ids, which are quicker to test than the rules' group.
-const responses = "rule:600..658"
+const responsesQuery = "rule:600..658"
 
 // entity is an address, an account or a host.
 type entity struct {
@@ -56,11 +56,11 @@ func (h *Handler) addressView(r *request) (content, error) {
 	}
 	ip := parsed.String()
 	named := alertquery.IP + ":" + alertquery.Quote(ip)
-	p, err := h.newEntityPage(r, entity{addressKind, ip, named + " not " + responses, addressPath(ip)})
+	p, err := h.newEntityPage(r, entity{addressKind, ip, named + " not " + responsesQuery, addressPath(ip)})
 	if err != nil {
 		return content{}, err
 	}
-	p.ResponsesPath = searchPath(alertquery.All(named, responses))
+	p.ResponsesPath = searchPath(alertquery.All(named, responsesQuery))
 	p.Block = p.BlockPath(ip)
 	p.Trust = r.trustPath(ip, p.path)
 	p.Blocks, err = h.activeBlocks(r, ip)

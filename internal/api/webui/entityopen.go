@@ -30,7 +30,7 @@ func (h *Handler) involvementOf(r *request, a *activity) *involvement {
 	if hasAllCounts && a.Alerts.Counts.Medium+a.Alerts.Counts.High == 0 {
 		return v
 	}
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(searchWait)
 	search := func(query string, level, limit int) *alertList {
 		for {
 			list := h.openRowsFor(r, query, level, limit)

@@ -43,7 +43,7 @@ func (c *trendChart) add(daysAgo, value, most int, class, text string) {
 	c.Bars = append(c.Bars, trendBar{trendX(daysAgo), height, class, describeDay(daysAgo) + ": " + text})
 }
 
-// addUnknown marks a day without a record.
+// addUnknown marks a day whose figure wasn't stored.
 func (c *trendChart) addUnknown(daysAgo int) {
 	c.Bars = append(c.Bars, trendBar{X: trendX(daysAgo), Height: 1, Class: "none"})
 }
@@ -96,7 +96,7 @@ func describeChange(first, last posture.Point) string {
 }
 
 // alertTrend draws the alerts of level 7 and up by their day, and colours the open alerts. The
-// nodes' indexes have these counts, so they need no record. It returns nil until the search is done.
+// nodes' indexes have these counts, so the master doesn't store them. It returns nil until the search is done.
 func (h *Handler) alertTrend(r *request) *trendChart {
 	if h.cfg.Alerts == nil {
 		return nil

@@ -59,11 +59,11 @@ func (c silenceChoice) Label() string {
 	}[c.Key], strings.TrimPrefix(c.Key, "data."))
 }
 
-// silenceOutcome replaces the draft: it says why no exception can be drafted, or whether a saved
-// exception is in use.
+// silenceOutcome replaces the draft: it says why no silence can be drafted, or whether a saved
+// silence is in use.
 type silenceOutcome struct {
 	Title, Text string
-	File        string // file of the saved exception
+	File        string // file of the saved silence
 	By          int    // the rule to look at, or 0
 }
 
@@ -115,7 +115,7 @@ func (h *Handler) silence(r *request) (content, error) {
 	if r.PostForm.Has("save") && p.Problem == "" {
 		name, err := h.addSilence(r, p, chosen)
 		if errcode.Has(err, errcode.MasterNeeded) {
-			name, err = h.uploadException(r, x, chosen, note)
+			name, err = h.uploadSilence(r, x, chosen, note)
 		}
 		refusal, _ := errcode.As(err)
 		if refusal == nil || refusal.Class != errcode.ClassBadRequest {

@@ -17,7 +17,7 @@ const (
 	countTime = 8 * time.Second
 )
 
-// silenceCount says how many of the last week's alerts an exception would have removed.
+// silenceCount says how many of the last week's alerts a silence would have removed.
 type silenceCount struct {
 	Covered string // such as "at least 3 alerts"
 	Path    string // lists them

@@ -52,7 +52,7 @@ func (f *usersFlags) with(e *command.Env, work func(*directory.Directory) error)
 	return useradmin.With(e.Ctx, node, f.wazuhHash, work)
 }
 
-// noteGrant tells the command's record whether the roles make an administrator. With --url, the API
+// noteGrant tells the command's audit record whether the roles make an administrator. With --url, the API
 // makes the record.
 func (f *usersFlags) noteGrant(e *command.Env, d *directory.Directory, roles []string) {
 	if len(roles) > 0 && !f.IsRemote() {

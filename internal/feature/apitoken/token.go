@@ -49,7 +49,7 @@ func (t token) isListed() bool { return t.Removed == 0 }
 
 func (t token) isLocal() bool { return t.MakerRef == userdb.Ref{} }
 
-// user returns the name under which the token acts. It includes the maker, so that every record does.
+// user returns the name under which the token acts. It includes the maker, so that every audit record does.
 func (t token) user() string { return auth.APITokenUser + t.Name + "/" + t.Maker }
 
 func (t token) roleIDs() []int {

@@ -49,7 +49,7 @@ type Dismissal struct {
 	Created time.Time `json:"created"`
 }
 
-// Master answers for the checklist. Its sources must be cheap, because open pages ask every few seconds.
+// Master answers for the checklist. Its sources must be cheap, because open views of the web UI ask every few seconds.
 type Master struct {
 	Settings     func() *config.Config // those in force
 	Agents       func(context.Context) (map[agent.Status]int, error)
@@ -70,7 +70,7 @@ type step struct {
 var steps = []step{
 	{"enrolment", "Set an enrolment password", "Without one, anyone who reaches a node can add an agent and send false events.", (*Master).enrolment},
 	{"agent", "Add a first agent", "An agent sends its machine's logs, packages and changed files.", (*Master).firstAgent},
-	{"destination", "Add and test a destination", "Chat, mail or a pager tells you of an attack while nobody looks at this page.", (*Master).destination},
+	{"destination", "Add and test a destination", "Chat, mail or a pager tells you of an attack while nobody looks at the web UI.", (*Master).destination},
 	{"feeds", "Turn on the feeds of vulnerabilities", "They tell which of your packages need patching.", (*Master).feeds},
 	{"retention", "Set a retention", "Without one, alerts pile up until the disk is full.", (*Master).retention},
 	{"backup", "Back up every day", "Without a backup, losing the master's disk can mean enrolling every agent again.", (*Master).backup},

@@ -36,12 +36,12 @@ const (
 	maxWaitingChanges = 60_000
 )
 
-// dropped means that the disk or the queue had no room for the records of some logins or changes
+// dropped means that the disk or the queue had no room for the audit records of some logins or changes
 // (docs/reference/records.md#limits).
 var dropped = status.Declaration{
 	Name:     "records-dropped",
 	Severity: status.Warning,
-	Title:    "Records of logins and changes are dropped",
+	Title:    "Audit records are dropped",
 }
 
 // Config holds the arguments of Open. Only Home is required.
@@ -154,7 +154,7 @@ func (l *Log) Begin(e Entry) (end func(Entry)) {
 	}
 }
 
-var errQueueFull = errors.New("too many records wait for the analysis")
+var errQueueFull = errors.New("too many audit records wait for the analysis")
 
 // queue writes a line to s, unless s is new and limit events are waiting.
 func (l *Log) queue(s *slot, entry line, limit int64) error {
@@ -183,7 +183,7 @@ func (l *Log) finish(s *slot, entry line, limit int64) {
 		return
 	}
 	if err := s.sync(); err != nil {
-		const text = "Can't sync the record of a login or change; a power failure could lose it. Check the disk."
+		const text = "Can't sync the audit record of a login or change; a power failure could lose it. Check the disk."
 		l.syncFailures.Fail(l.cfg.Log, slog.LevelError, text, slog.Any("error", err))
 	}
 }

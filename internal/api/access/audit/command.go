@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Command is the record of a local command that is running. The node may be stopped.
+// Command is the audit record of a local command that is running. The node may be stopped.
 type Command struct{ slot slot }
 
 // BeginCommand is like Log.Begin, for the home in dir. The caller must call End or Cancel.
@@ -40,7 +40,7 @@ func (c *Command) End(e Entry) error {
 	return errors.Join(c.slot.sync(), logErr)
 }
 
-// Cancel withdraws the record of a command that hasn't tried to change anything. c may be nil.
+// Cancel withdraws the audit record of a command that hasn't tried to change anything. c may be nil.
 func (c *Command) Cancel() {
 	if c != nil {
 		c.slot.discard()

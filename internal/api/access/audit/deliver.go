@@ -20,12 +20,12 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// undelivered means that the records of some logins or changes don't become alerts
+// undelivered means that the audit records of some logins or changes don't become alerts
 // (docs/reference/records.md#limits).
 var undelivered = status.Declaration{
 	Name:     "records-not-analysed",
 	Severity: status.Warning,
-	Title:    "Records of logins and changes don't reach the analysis",
+	Title:    "Audit records don't reach the analysis",
 }
 
 // Spool stores an event and its source's position atomically; see spool.Spool.
@@ -73,7 +73,7 @@ func (l *Log) Deliver(ctx context.Context, to Spool, notifier *filewatch.Notifie
 		if err == nil {
 			l.cfg.Health.Clear(undelivered)
 		} else if ctx.Err() == nil {
-			text := "Can't pass the record of a login or change to the analysis: " + err.Error() + "."
+			text := "Can't pass the audit record of a login or change to the analysis: " + err.Error() + "."
 			failures.Fail(l.cfg.Log, slog.LevelWarn, text)
 			remedy := "Check the free disk space, and that the node's account can read and delete the files in " + layout.RecordsDir + "."
 			l.cfg.Health.Raise(undelivered, text, remedy)
@@ -153,7 +153,7 @@ func (l *Log) deliverFile(ctx context.Context, to Spool, name string) (bool, err
 	if time.Since(info.ModTime()).Abs() < emptyAge {
 		return false, nil
 	}
-	l.cfg.Log.Warn("The record of a login or change is damaged, and raises no alert; "+layout.AuditLog+" may have it.",
+	l.cfg.Log.Warn("The audit record of a login or change is damaged, and raises no alert; "+layout.AuditLog+" may have it.",
 		slog.Time("written", info.ModTime()))
 	return true, nil
 }

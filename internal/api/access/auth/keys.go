@@ -28,12 +28,12 @@ const (
 	publicKeyFile  = userdb.PublicKeyFile
 )
 
-// keyCondition means that the node can't use the key for tokens, so logins fail
+// keyCondition means that the node can't use the key that signs login tokens, so logins fail
 // (docs/reference/access.md#what-a-token-holds).
 var keyCondition = status.Declaration{
 	Name:     "api-key-unusable",
 	Severity: status.Warning,
-	Title:    "The key for API tokens can't be used",
+	Title:    "The key for login tokens can't be used",
 }
 
 // keyFiles holds a node's signing key. The private key's file is authoritative: Wazuh's own
@@ -144,12 +144,12 @@ func (k *keyFiles) write(name string, text []byte) error {
 // errcode.TokenKey. If err is nil, it logs any recovery and clears the condition.
 func (k *keyFiles) report(err error) error {
 	if err == nil {
-		k.failing.Recovered(k.log, "The key for API tokens is usable again.")
+		k.failing.Recovered(k.log, "The key for login tokens is usable again.")
 		k.health.Clear(keyCondition)
 		return nil
 	}
 	const remedy = "Let the node read and write api/configuration/security, or delete " + privateKeyFile + " to get a new key."
-	detail := "Can't use the key for API tokens, so nobody can log in: " + err.Error() + "."
+	detail := "Can't use the key for login tokens, so nobody can log in: " + err.Error() + "."
 	k.failing.Fail(k.log, slog.LevelError, detail+" "+remedy)
 	k.health.Raise(keyCondition, detail, remedy)
 	return errcode.Wrap(errcode.TokenKey, nil, err)

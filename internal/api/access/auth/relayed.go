@@ -130,8 +130,8 @@ type secretAnswer struct {
 	Secret string `json:"secret,omitempty"`
 }
 
-// PageSecret returns the secret with which all nodes encrypt the cookies of the operators'
-// page, or "" if the master has no identity. It changes when all tokens are revoked.
+// PageSecret returns the secret with which all nodes encrypt the cookies of the web
+// UI, or "" if the master has no identity. It changes when all tokens are revoked.
 func (s *Service) PageSecret(ctx context.Context) (string, error) {
 	a, err := s.currentAuthority()
 	var answer secretAnswer

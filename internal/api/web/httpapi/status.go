@@ -11,7 +11,7 @@ var (
 	// Metrics declares the metrics of the HTTP server.
 	Metrics = new(status.MetricSet)
 
-	requests           = Metrics.Counter("http_requests_total", "Answers of the HTTP API and the page, by status.", status.By("status"))
+	requests           = Metrics.Counter("http_requests_total", "Answers of the HTTP API and the web UI, by status.", status.By("status"))
 	requestTime        = Metrics.Histogram("http_request_seconds", "Time from a request's headers to the end of its answer.")
 	openConnections    = Metrics.Gauge("http_connections", "Open connections to the HTTP API.")
 	droppedConnections = Metrics.Counter("http_connections_dropped_total",

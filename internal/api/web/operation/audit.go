@@ -28,7 +28,7 @@ type record struct {
 // recordKey is the key of the context's *record, to which Runner.send reports.
 type recordKey struct{}
 
-// beginAudit begins the record of a request. The caller must run the request with the returned
+// beginAudit begins the audit record of a request. The caller must run the request with the returned
 // context, and then call end. A request that changes nothing gets a line only if it isn't a GET, or
 // is refused as a whole or in part for lack of permission. Logins have records of their own.
 func (r *Runner) beginAudit(ctx context.Context, q *request) (_ context.Context, end func(*Answer)) {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/contract"
 )
 
-// This file selects the parameters and members of a request that its record shows.
+// This file selects the parameters and members of a request that its audit record shows.
 
 var (
 	// unaudited lists the parameters that are secret, or only shape the answer.

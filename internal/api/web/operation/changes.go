@@ -8,7 +8,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 )
 
-// This file says which requests are changes, and gives their records a title.
+// This file says which requests are changes, and gives their audit records a title.
 
 var (
 	routine  = audit.Routine.Titled

@@ -38,12 +38,12 @@ var directories = map[string]directory{
 }
 
 const (
-	maxListed  = 100     // the items of one list that a record names
+	maxListed  = 100     // the items of one list that an audit record names
 	maxLimit   = 100_000 // the largest limit of a list
 	lookUpTime = 3 * time.Second
 )
 
-// finder looks up objects for a record.
+// finder looks up objects for an audit record.
 type finder struct {
 	calls dapi.Caller
 	kind  dapi.RequestType

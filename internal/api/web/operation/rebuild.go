@@ -47,7 +47,7 @@ type Rebuilt struct {
 	args   result.Object
 }
 
-// Record begins the record of the request on the master, because the worker's own can't be trusted.
+// Record begins the audit record of the request on the master, because the worker's own can't be trusted.
 // who names the user and the worker. The caller must call done, which is nil for a read.
 func (r Rebuilt) Record(
 	ctx context.Context, log *audit.Log, calls dapi.Caller, commands Commands, who audit.Entry,

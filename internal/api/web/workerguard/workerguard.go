@@ -1,7 +1,7 @@
 // Package workerguard decides which API requests a master runs for a joined worker, and with whose
 // permissions (docs/internals/dapi.md#requests-of-joined-workers).
 //
-// With a user's token, the worker may send what the master's own HTTP API and page would send
+// With a user's token, the worker may send what the master's own HTTP API and web UI would send
 // for that user. Without one, it may pass on logins and the configured active responses.
 // Every other request is refused, so a new function is closed until an operation calls it or
 // this package lists it.
@@ -33,7 +33,7 @@ type Config struct {
 	Node     string // the master's name
 	Tokens   *auth.Service
 	Audit    *audit.Log
-	Calls    dapi.Caller        // looks up the names for records
+	Calls    dapi.Caller        // looks up the names for audit records
 	Nodes    func() []string    // returns the master and the connected workers
 	Commands operation.Commands // names the changes that commands make
 	// Relays is response.Command.Permitted, for the master's own settings.
@@ -72,16 +72,16 @@ var logins = []string{
 	"testudo.auth.get_sign_on", "testudo.auth.sign_on", "testudo.auth.renew_sign_on",
 }
 
-// pageCall describes a function that needs a token, and that no operation of the API calls. It
-// must only read, because it gets no record.
-type pageCall struct {
+// uiCall describes a function that the web UI calls with a token, and that no operation of the API
+// calls. It must only read, because it gets no audit record.
+type uiCall struct {
 	kind dapi.RequestType
 	args []string
 	// permissions returns the permissions for the call, or an error if the user may not make it.
 	permissions func(user rbac.Permissions, r *dapi.Request) (rbac.Permissions, error)
 }
 
-var pageCalls = map[string]pageCall{
+var uiCalls = map[string]uiCall{
 	"testudo.files.await":      {dapi.LocalMaster, []string{"paths"}, asUser},
 	"testudo.alerts.get_nodes": {dapi.LocalMaster, nil, asUser},
 	"testudo.alerts.find":      {dapi.DistributedMaster, []string{"node_id", "request"}, asSearcher},
@@ -136,8 +136,8 @@ func (g *Guard) Check(ctx context.Context, via dapi.Via, r *dapi.Request) (done 
 	if err != nil {
 		return nil, err
 	}
-	call, isPages := pageCalls[function]
-	if !isPages {
+	call, isUICall := uiCalls[function]
+	if !isUICall {
 		return g.checkOperation(ctx, via, who, r)
 	}
 	if slices.ContainsFunc(r.Args, func(m result.Member) bool { return !slices.Contains(call.args, m.Name) }) {
