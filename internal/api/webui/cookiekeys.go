@@ -15,7 +15,8 @@ import (
 // askSecretTime bounds the wait for the master's secret.
 const askSecretTime = 2 * time.Second
 
-// cookieKeys encrypts and decrypts session cookies (docs/internals/page.md#cookies).
+// cookieKeys encrypts and decrypts session cookies. It asks the master for the secret before it
+// writes a cookie, and when it can't decrypt one.
 type cookieKeys struct {
 	ask func(context.Context) (string, error) // see Config.MastersSecret
 	// ciphers has the cipher for new cookies first, and that of Config.Secret last. The master's

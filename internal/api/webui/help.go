@@ -26,7 +26,7 @@ var helpTopics = map[string]string{
 	"Rules":           helpPath("writing-rules.md"),
 	"Nodes":           helpPath("page.md#check-the-nodes"),
 	"Settings":        helpPath("page.md#change-the-settings"),
-	"Report":          helpPath("reference/report.md"),
+	"Report":          helpPath("reference/page.md#the-report"),
 
 	"accept":      helpPath("vulnerabilities.md#accept-a-finding"),
 	"acceptances": helpPath("vulnerabilities.md#accept-a-finding"),

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// This file keeps the workers' copies (docs/internals/api-tokens.md#copies).
+// This file keeps the workers' copies (docs/internals/extensions-web.md#api-tokens).
 
 const (
 	feature    = "api-token-copies"

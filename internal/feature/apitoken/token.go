@@ -1,7 +1,3 @@
-// Package apitoken keeps the API tokens: the long-lived tokens of scripts (docs/internals/api-tokens.md).
-//
-// The master stores their hashes, and checks each request. Workers remember the removals, and
-// repeat them to a master that has lost them.
 package apitoken
 
 import (
@@ -81,7 +77,7 @@ func (ts tokens) remove(hash string) {
 	ts[hash] = t
 }
 
-// Table holds the API tokens, by hash (docs/internals/api-tokens.md).
+// Table holds the API tokens, by hash (docs/internals/formats-web.md#the-table-of-api-tokens).
 var Table = &ledger.Declaration{
 	Name:      "tokens",
 	Holds:     "the API tokens of scripts",

@@ -1,9 +1,3 @@
-// Package audit records logins, changes and refusals: as lines of the audit log, and as events for
-// the analysis (docs/reference/records.md).
-//
-// entry.go and text.go make the records, and flood.go bounds them. A node writes them with a Log, and
-// a local command with a Command. Both put their events into the files of queue.go, which
-// deliver.go passes to the analysis.
 package audit
 
 import (

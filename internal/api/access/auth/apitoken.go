@@ -12,7 +12,7 @@ import (
 	"testudo/internal/installation/errcode"
 )
 
-// This file checks API tokens: the long-lived tokens of scripts (docs/internals/api-tokens.md).
+// This file checks API tokens: the long-lived tokens of scripts (docs/reference/access.md#api-tokens).
 
 // featureAPITokens means that the master checks API tokens.
 const featureAPITokens = "api-tokens"

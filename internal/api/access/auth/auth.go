@@ -1,16 +1,3 @@
-// Package auth checks the passwords of API users, and issues and checks their tokens
-// (docs/reference/access.md). Every node has a Service, which rate-limits its callers and caches
-// recent verdicts. The master makes all decisions.
-//
-// The files are:
-//   - login.go and limits.go for logins, and token.go for the check of each request;
-//   - master.go for the master's decisions, and functions.go to offer them to workers;
-//   - ownpassword.go for the change of one's own password;
-//   - relayed.go for the master's stricter rules for joined workers;
-//   - remote.go to ask a Testudo master, and wazuh.go to ask a 4.7.5 master;
-//   - signon.go, signonmaster.go, provider.go and person.go for single sign-on;
-//   - apitoken.go for the long-lived tokens of scripts;
-//   - claims.go, signature.go and keys.go for the tokens themselves.
 package auth
 
 import (

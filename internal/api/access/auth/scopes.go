@@ -13,7 +13,7 @@ import (
 	"testudo/internal/installation/config"
 )
 
-// This file chooses the scopes of a sign-on (docs/internals/sso.md#the-scope-groups).
+// This file chooses the scopes of a sign-on; see "The scope groups" in the package comment.
 
 const (
 	groupsScope  = "groups" // also the name of its claim

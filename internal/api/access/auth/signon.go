@@ -15,7 +15,7 @@ import (
 )
 
 // This file holds every node's part of single sign-on: it limits the callers, and passes their
-// steps to the master (docs/internals/sso.md).
+// steps to the master.
 
 // featureSignOn means that the master has the functions for single sign-on.
 const featureSignOn = "sso"
@@ -35,7 +35,7 @@ type Return struct {
 	Description string `json:"error_description,omitempty"`
 }
 
-// Arguments and answers of the master's functions (docs/internals/sso.md#functions).
+// Arguments and answers of the master's functions (docs/internals/extensions-web.md#single-sign-on).
 type (
 	signOnArgs struct {
 		Client   netip.Addr `json:"client"`

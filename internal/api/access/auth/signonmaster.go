@@ -20,7 +20,7 @@ import (
 	"testudo/internal/platform/logging"
 )
 
-// This file holds the master's part of single sign-on (docs/internals/sso.md).
+// This file holds the master's part of single sign-on; the package comment has its steps.
 
 const (
 	ticketTime   = 15 * time.Minute // how long a person may take at the provider

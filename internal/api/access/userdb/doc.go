@@ -6,8 +6,8 @@
 // [Store.Update], which also revokes the tokens that the change affects.
 //
 // Both files have Wazuh's format, and other processes may write to them at any time.
-// The database therefore keeps SQLite's rollback journal, and has only one table that
-// Wazuh lacks and ignores: revocation times in microseconds.
+// The database therefore keeps SQLite's rollback journal, and has only two tables that
+// Wazuh lacks and ignores: revocation times in microseconds, and the names of removed people.
 //
 // An elected master also keeps both files and the tokens' key in the ledger: records.go has
 // the format, adopt.go begins a term, and commit.go commits the changes.

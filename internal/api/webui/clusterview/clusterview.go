@@ -1,5 +1,6 @@
 // Package clusterview collects the state of the whole cluster for the web UI, so
-// every node shows the same facts (docs/internals/page.md#nodes-and-files).
+// every node shows the same facts. A node asks only while somebody has a view open, and all its
+// open views share an answer for three seconds.
 //
 // The master knows its workers and their files, and asks each Testudo worker for its
 // [Vitals]. A worker asks the master for the result. All of these requests are functions

@@ -1,5 +1,5 @@
-// Package report collects the facts of the printable report (docs/reference/report.md). The web UI and
-// "testudo report" differ only in their Cluster. Package webui renders the result.
+// Package report collects the facts of the printable report (docs/reference/page.md#the-report).
+// The web UI and "testudo report" differ only in their Cluster. Package webui renders the result.
 package report
 
 import (
