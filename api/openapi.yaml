@@ -102,7 +102,7 @@ tags:
   - name: Destinations
     description: Where alerts go. Only Testudo has these operations.
   - name: Silences
-    description: Exceptions that keep a rule from alerting on certain events. Only Testudo has these operations.
+    description: Silences keep a rule from alerting on certain events, such as false positives. Only Testudo has these operations.
   - name: Trust
     description: Addresses that nothing blocks, and whose scans raise no alerts. Only Testudo has these operations.
   - name: SCA
@@ -13185,7 +13185,7 @@ components:
         note: {type: string, description: "Why the list is this node's copy and may be outdated, if so."}
 
     Silence:
-      description: An exception that keeps a rule from alerting on events that meet all its conditions.
+      description: A silence keeps a rule from alerting on events that meet all its conditions.
       type: object
       required: [id, path, rule, conditions, reason, author, created, expired]
       properties:

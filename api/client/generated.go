@@ -2631,7 +2631,7 @@ type SettingsOutcome struct {
 	Warnings []string `json:"warnings,omitempty,omitzero"`
 }
 
-// Silence An exception that keeps a rule from alerting on events that meet all its conditions.
+// Silence A silence keeps a rule from alerting on events that meet all its conditions.
 type Silence struct {
 	Author     string `json:"author"`
 	Conditions []struct {
@@ -4865,7 +4865,7 @@ type SettingsOutcomeAnswer struct {
 
 // SilenceAnswer defines model for SilenceAnswer.
 type SilenceAnswer struct {
-	// Data An exception that keeps a rule from alerting on events that meet all its conditions.
+	// Data A silence keeps a rule from alerting on events that meet all its conditions.
 	Data Silence `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
