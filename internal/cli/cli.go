@@ -70,7 +70,7 @@ type root struct {
 	Report          alertcmd.Report          `cmd:"" group:"Daily use" help:"Write a printable report on a period, as one HTML file."`
 	Logtest         rulecmd.Logtest          `cmd:"" group:"Daily use" help:"Show which decoder and rule match a log line."`
 	Ruleset         rulecmd.Ruleset          `cmd:"" group:"Daily use" help:"Check and test rules and decoders."`
-	Silences        rulecmd.Silences         `cmd:"" group:"Daily use" help:"List, add and undo the silences of alerts."`
+	Silences        rulecmd.Silences         `cmd:"" group:"Daily use" help:"Stop false positives: list, add and undo silences."`
 	Config          configcmd.Config         `cmd:"" group:"Daily use" help:"Read and change settings; show and undo changes."`
 	Restart         nodecmd.Restart          `cmd:"" group:"Daily use" help:"Restart this node, or other nodes one at a time."`
 	Backup          backupcmd.Backup         `cmd:"" group:"Daily use" help:"Save the node in one verified archive. It may be running."`

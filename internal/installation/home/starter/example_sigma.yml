@@ -31,7 +31,7 @@ advice:
   check: Ask whether an administrator is replacing a storage.
   do: If not, disconnect the host, and make sure that your other backups are intact.
 ---
-# A filter makes an exception without changing the rule.
+# A filter silences a false positive without changing the rule.
 title: The rotation may purge backups
 id: 7a600d4f-4f84-444c-a36d-2794410e64a3
 author: Testudo

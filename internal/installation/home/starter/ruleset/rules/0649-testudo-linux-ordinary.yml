@@ -1,4 +1,4 @@
-# Linux: the exception that the rules for written files share. Its tests are the lines of ordinary days.
+# Linux: the filter that the rules for written files share. Its tests are the lines of ordinary days.
 
 title: Package managers and configuration management write system files
 logsource: {product: linux, category: file_write}
