@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/pattern/pcre"
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/spool"
+	"testudo/internal/platform/droppedinput"
 )
 
 // analyser is a coroutine that analyses events for a worker. It pauses within a long search, and
@@ -152,7 +153,7 @@ func (a *analyser) analyse(ctx context.Context, stored spool.Event) {
 // only one event.
 func (w *worker) notePanic(value any, message string) {
 	w.output.Cut()
-	w.service.noteDropped(slog.LevelError, "panic", "Analysing an event caused a panic; the event is skipped.", message,
+	w.service.noteDropped(slog.LevelError, droppedinput.Panic, "Analysing an event caused a panic; the event is skipped.", message,
 		slog.Any("panic", value), slog.String("stack", string(debug.Stack())))
 }
 
@@ -170,7 +171,7 @@ func (a *analyser) parse(stored spool.Event) bool {
 	a.isAttempt = e.IsReplay
 	if e.IsReplay && !a.service.spool.BeginReplay(stored.Ticket) {
 		a.counter.refuse(len(message))
-		a.service.noteDropped(slog.LevelError, "crash",
+		a.service.noteDropped(slog.LevelError, dropCrash,
 			"The node has crashed repeatedly while it analysed one event; the event is skipped.", message)
 		return false
 	}

@@ -67,8 +67,8 @@ func (s *Service) readQueue(ctx, draining context.Context, socket *net.UnixConn)
 func (s *Service) reportDatagram(message []byte, err error) {
 	start := string(message[:min(len(message), 1<<10)])
 	if errors.Is(err, spool.ErrCut) {
-		s.noteDropped(slog.LevelWarn, "event too long", "An event at queue/sockets/queue is longer than 64 KiB, and was cut.", start)
+		s.noteDropped(slog.LevelWarn, dropTooLong, "An event at queue/sockets/queue is longer than 64 KiB, and was cut.", start)
 	} else {
-		s.noteDropped(slog.LevelWarn, "node stopping", "The node is stopping while the spool is full; events are lost.", start)
+		s.noteDropped(slog.LevelWarn, dropStopping, "The node is stopping while the spool is full; events are lost.", start)
 	}
 }

@@ -21,6 +21,19 @@ var (
 		status.By("reason", "crash", "panic", "database full", "database unwritable").Max(128))
 )
 
+// Reason says why an input was dropped or cut. Declare each as a package-level variable whose comment begins
+// "NAME means that"; the reference is generated from these comments. Packages may share a Name.
+type Reason struct {
+	Name    string // the label of the metric, and the attribute in the log
+	Subject string // for the reference: the placeholder of the text that For appends, such as "MODULE"
+}
+
+// For returns the reason with a subject appended to its name. The subject must not be text from a peer.
+func (r Reason) For(subject string) Reason { return Reason{Name: r.Name + subject} }
+
+// Panic means that a bug in Testudo has cost one event, message or change of a database. Please report it.
+var Panic = Reason{Name: "panic"}
+
 // Log records dropped inputs. It rate-limits its lines per reason and sender, so that one
 // sender's flood hides neither another sender nor another reason. It is safe for concurrent
 // use.
@@ -43,16 +56,15 @@ func New(log *slog.Logger, metrics *status.Registry) *Log {
 }
 
 // Note counts one dropped input. It logs line the first time that this reason and sender
-// occur, and then every ten minutes with a count. reason is a metric label, so it must not
-// be text from a peer.
-func (l *Log) Note(level slog.Level, reason, sender, line string, attrs ...slog.Attr) {
-	l.note(false, level, reason, sender, line, attrs)
+// occur, and then every ten minutes with a count.
+func (l *Log) Note(level slog.Level, reason Reason, sender, line string, attrs ...slog.Attr) {
+	l.note(false, level, reason.Name, sender, line, attrs)
 }
 
 // NoteEach is like Note, but also logs the repeats, within the rate of [logging.Limited].
 // It is for lines whose text varies, or that operators count.
-func (l *Log) NoteEach(level slog.Level, reason, sender, line string, attrs ...slog.Attr) {
-	l.note(true, level, reason, sender, line, attrs)
+func (l *Log) NoteEach(level slog.Level, reason Reason, sender, line string, attrs ...slog.Attr) {
+	l.note(true, level, reason.Name, sender, line, attrs)
 }
 
 func (l *Log) note(each bool, level slog.Level, reason, sender, line string, attrs []slog.Attr) {

@@ -9,15 +9,15 @@ import (
 )
 
 func TestLog_AFloodHidesNobody(t *testing.T) {
-	for name, note := range map[string]func(*Log, slog.Level, string, string, string, ...slog.Attr){"Note": (*Log).Note, "NoteEach": (*Log).NoteEach} {
+	for name, note := range map[string]func(*Log, slog.Level, Reason, string, string, ...slog.Attr){"Note": (*Log).Note, "NoteEach": (*Log).NoteEach} {
 		var text bytes.Buffer
 		log := New(slog.New(slog.NewTextHandler(&text, nil)), nil)
 		for i := range 5000 {
-			note(log, slog.LevelWarn, "garbage", "one", "Dropped.")
-			note(log, slog.LevelWarn, "forged", strconv.Itoa(i), "Dropped.")
+			note(log, slog.LevelWarn, Reason{Name: "garbage"}, "one", "Dropped.")
+			note(log, slog.LevelWarn, Reason{Name: "forged"}, strconv.Itoa(i), "Dropped.")
 		}
-		note(log, slog.LevelWarn, "garbage", "two", "Dropped.")
-		note(log, slog.LevelWarn, "too long", "one", "Cut.")
+		note(log, slog.LevelWarn, Reason{Name: "garbage"}, "two", "Dropped.")
+		note(log, slog.LevelWarn, Reason{Name: "too long"}, "one", "Cut.")
 		for _, want := range []string{"sender=one reason=garbage", "sender=two reason=garbage", `sender=one reason="too long"`} {
 			if !strings.Contains(text.String(), want) {
 				t.Errorf("%s: the log lacks %s", name, want)

@@ -195,7 +195,8 @@ func (s *Server) count(c *Conn, err error) {
 	if stopping {
 		return
 	}
-	var reason, what string
+	var reason droppedinput.Reason
+	var what string
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, ErrClosed), errors.Is(err, net.ErrClosed),
 		errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET):
@@ -205,15 +206,15 @@ func (s *Server) count(c *Conn, err error) {
 		return
 	case errors.Is(err, ErrTooLong):
 		s.stats.tooLong.Add(1)
-		reason, what = "local message too long", "Closed a local connection: message too long."
+		reason, what = dropTooLong, "Closed a local connection: message too long."
 	case errors.Is(err, ErrCut):
 		s.stats.cut.Add(1)
-		reason, what = "local message incomplete", "A local connection ended within a message."
+		reason, what = dropIncomplete, "A local connection ended within a message."
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		s.stats.slow.Add(1)
-		reason, what = "local program too slow", "Closed a local connection: too slow."
+		reason, what = dropTooSlow, "Closed a local connection: too slow."
 	default:
-		reason, what = "local connection failed", "A local connection failed."
+		reason, what = dropFailed, "A local connection failed."
 	}
 	who, _ := c.Peer() // zero if the system doesn't report credentials
 	s.dropped.Note(slog.LevelWarn, reason, fmt.Sprintf("user %d at %s", who.UID, s.socket), what, slog.Int("pid", int(who.PID)), slog.Any("err", err))

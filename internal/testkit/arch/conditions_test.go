@@ -18,11 +18,15 @@ func TestDocs_Conditions(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| Condition | Severity | Title | Meaning |\n|---|---|---|---|\n")
 	for _, c := range list {
-		meaning := docpage.Escape(strings.TrimSuffix(c.meaning, "."))
-		meaning = citation.ReplaceAllStringFunc(meaning, linkFromReference)
-		fmt.Fprintf(&table, "| `%s%s` | %s | %s | %s |\n", c.name, c.subject, c.severity, docpage.Escape(c.title), meaning)
+		fmt.Fprintf(&table, "| `%s%s` | %s | %s | %s |\n", c.name, c.subject, c.severity, docpage.Escape(c.title), meaningCell(c.meaning))
 	}
 	docpage.Check(t, root+"/docs/reference/metrics.md", "conditions", table.String())
+}
+
+// meaningCell turns a declaration's comment into a table cell for a page of the reference.
+func meaningCell(meaning string) string {
+	cell := docpage.Escape(strings.TrimSuffix(meaning, "."))
+	return citation.ReplaceAllStringFunc(cell, linkFromReference)
 }
 
 // linkFromReference turns a comment's citation into a link for a page of the reference.

@@ -99,7 +99,7 @@ func (s *Store) clearConditionLocked() {
 // discard drops the uncommitted commands of a locked file that can't be written.
 func (s *Store) discard(f *file, cause error) {
 	n := s.drop(f)
-	s.dropped.Note(slog.LevelError, "database unwritable", "agent "+f.id.String(), "Discarding data of an agent because its database can't be written.",
+	s.dropped.Note(slog.LevelError, dropUnwritable, "agent "+f.id.String(), "Discarding data of an agent because its database can't be written.",
 		slog.String("file", s.path(f.id)), slog.Int("commands", n), slog.Any("error", cause))
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -113,7 +113,7 @@ func (s *Store) noteRefusal(f *file, text, reply string) {
 		s.noteLackingTable(f)
 		return
 	}
-	s.dropped.Note(slog.LevelWarn, "data refused", "agent "+f.id.String(), "The database refused data that an agent sent.",
+	s.dropped.Note(slog.LevelWarn, DropRefused, "agent "+f.id.String(), "The database refused data that an agent sent.",
 		slog.String("agent", f.id.String()), slog.String("command", text[:min(len(text), maxLogged)]), slog.String("reply", reply))
 	s.mu.Lock()
 	defer s.mu.Unlock()

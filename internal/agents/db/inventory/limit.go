@@ -64,7 +64,7 @@ func pageCount(conn *sqlitedb.Conn) (pages int64, err error) {
 
 // noteFull reports that a command was refused because its file is at the limit.
 func (s *Store) noteFull(f *file) {
-	s.dropped.Note(slog.LevelWarn, "database full", "agent "+f.id.String(), "The database of an agent has reached agentdb.file_bytes; refusing further data.",
+	s.dropped.Note(slog.LevelWarn, dropFull, "agent "+f.id.String(), "The database of an agent has reached agentdb.file_bytes; refusing further data.",
 		slog.String("file", s.path(f.id)))
 	s.mu.Lock()
 	defer s.mu.Unlock()

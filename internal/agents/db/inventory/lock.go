@@ -74,7 +74,7 @@ func (s *Store) countUnknown(id agent.ID, n int) {
 	if n == 0 {
 		return
 	}
-	s.dropped.Note(slog.LevelInfo, "data of unknown agent", "agent "+id.String(), "Dropped data of an agent that has been removed, or isn't in the database yet.")
+	s.dropped.Note(slog.LevelInfo, DropUnknownAgent, "agent "+id.String(), "Dropped data of an agent that has been removed, or isn't in the database yet.")
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.counts.Unknown += uint64(n)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/agenttable"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/sqlitedb"
 )
 
@@ -144,7 +145,7 @@ func (s *Store) begin(ctx context.Context, f *file) (err error) {
 func (s *Store) run(f *file, c command) (reply string, err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			s.dropped.Note(slog.LevelError, "panic", "agent "+f.id.String(), "Internal error in a command on the database of an agent.",
+			s.dropped.Note(slog.LevelError, droppedinput.Panic, "agent "+f.id.String(), "Internal error in a command on the database of an agent.",
 				slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 			reply, err = "err Internal error", nil
 		}

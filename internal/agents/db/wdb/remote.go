@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"testudo/internal/agents/db/inventory"
 	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/status"
 )
@@ -51,9 +52,9 @@ func noteRefusal(log *droppedinput.Log, request, answer string) {
 	if !strings.HasPrefix(answer, "err") {
 		return
 	}
-	level, reason := slog.LevelWarn, "data refused"
+	level, reason := slog.LevelWarn, inventory.DropRefused
 	if answer == agentNotFound { // no warning: an agent's last messages may arrive after its removal
-		level, reason = slog.LevelInfo, "data of unknown agent"
+		level, reason = slog.LevelInfo, inventory.DropUnknownAgent
 	}
 	id, _, _ := strings.Cut(strings.TrimPrefix(request, "agent "), " ")
 	log.Note(level, reason, "agent "+id, "The database refused data that an agent sent.",

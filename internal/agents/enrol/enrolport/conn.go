@@ -137,7 +137,7 @@ func (s *Server) serve(ctx context.Context, c *conn) {
 	}
 	s.stats.requests.Add(1)
 	if len(line) == enrolment.MaxLine && extentOf(line) != complete {
-		s.report.note(slog.LevelWarn, "too long", c.peer, "A request for a new agent is too long, and was cut.")
+		s.report.note(slog.LevelWarn, dropTooLong, c.peer, "A request for a new agent is too long, and was cut.")
 	}
 	result := s.answer(ctx, c, secured, line)
 	if c.answered.IsZero() {
@@ -328,7 +328,7 @@ func (s *Server) noRequest(c *conn, err error) {
 		s.stats.silent.Add(1)
 		s.cfg.Metrics.Inc(refusedTotal, "silent")
 		if c.heard.Load() { // log only if the peer sent data, so that port probes aren't logged
-			s.report.note(slog.LevelInfo, "incomplete", c.peer, "A connection to the enrolment port ended without a request; an agent will try again.")
+			s.report.note(slog.LevelInfo, dropIncomplete, c.peer, "A connection to the enrolment port ended without a request; an agent will try again.")
 		}
 	default: // a TLS failure; in TLS 1.3, an agent may reject our certificate after the handshake
 		s.stats.noTLS.Add(1)

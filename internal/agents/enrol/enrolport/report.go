@@ -38,14 +38,14 @@ func newReporter(log *slog.Logger, metrics *status.Registry) *reporter {
 }
 
 // note logs a connection that ended without a complete request.
-func (r *reporter) note(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
+func (r *reporter) note(level slog.Level, reason droppedinput.Reason, peer netip.AddrPort, line string, attrs ...slog.Attr) {
 	address := peer.Addr().String()
-	r.dropped.Note(level, "enrolment "+reason, address, line, append(attrs, slog.String("address", address))...)
+	r.dropped.Note(level, reason, address, line, append(attrs, slog.String("address", address))...)
 }
 
 // trouble reports a request that didn't result in a usable key.
-func (r *reporter) trouble(level slog.Level, reason string, peer netip.AddrPort, line string, attrs ...slog.Attr) {
-	r.dropped.NoteEach(level, "enrolment "+reason, peer.Addr().String(), line, attrs...)
+func (r *reporter) trouble(level slog.Level, reason droppedinput.Reason, peer netip.AddrPort, line string, attrs ...slog.Attr) {
+	r.dropped.NoteEach(level, reason, peer.Addr().String(), line, attrs...)
 }
 
 func (r *reporter) opened(addresses []string, password bool) {
@@ -75,12 +75,12 @@ func (r *reporter) cannotAccept(err error) {
 }
 
 func (r *reporter) tooOften(peer netip.AddrPort) {
-	r.note(slog.LevelWarn, "too often", peer, "Too many enrolment connections from one address; refusing some.")
+	r.note(slog.LevelWarn, dropTooOften, peer, "Too many enrolment connections from one address; refusing some.")
 }
 
 func (r *reporter) full(share *descriptors.Share, closed netip.AddrPort) {
 	share.Refused(closed.Addr().String())
-	r.note(slog.LevelWarn, "port full", closed, "Too many agents are enrolling at once; closing the longest idle connections.", slog.Int("limit", share.Limit()))
+	r.note(slog.LevelWarn, dropPortFull, closed, "Too many agents are enrolling at once; closing the longest idle connections.", slog.Int("limit", share.Limit()))
 }
 
 func (r *reporter) connected(peer netip.AddrPort) {
@@ -96,7 +96,7 @@ func (r *reporter) requested(peer netip.AddrPort, name string) {
 }
 
 func (r *reporter) noTLS(peer netip.AddrPort, err error) {
-	r.note(slog.LevelWarn, "without TLS", peer, "TLS handshake failed at the enrolment port.", slog.Any("err", err))
+	r.note(slog.LevelWarn, dropWithoutTLS, peer, "TLS handshake failed at the enrolment port.", slog.Any("err", err))
 }
 
 // maxReasonLen limits the logged reason of a refusal, in bytes. The reason can quote
@@ -108,21 +108,21 @@ func (r *reporter) refused(peer netip.AddrPort, name string, why *enrolment.Refu
 	if name != "" {
 		attrs = append(attrs, slog.String("name", name))
 	}
-	r.trouble(slog.LevelWarn, "refused", peer, "Refused a request for a new agent.", attrs...)
+	r.trouble(slog.LevelWarn, dropRefused, peer, "Refused a request for a new agent.", attrs...)
 }
 
 func (r *reporter) failed(peer netip.AddrPort, name string, err error) {
-	r.trouble(slog.LevelError, "failed", peer, "A registration failed.", slog.String("name", name),
+	r.trouble(slog.LevelError, dropFailed, peer, "A registration failed.", slog.String("name", name),
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 func (r *reporter) lost(peer netip.AddrPort, name string, err error) {
-	r.trouble(slog.LevelWarn, "undone", peer, "An agent disconnected before it received its key; undoing the registration.", slog.String("name", name),
+	r.trouble(slog.LevelWarn, dropUndone, peer, "An agent disconnected before it received its key; undoing the registration.", slog.String("name", name),
 		slog.String("address", peer.Addr().String()), slog.Any("err", err))
 }
 
 func (r *reporter) unknown(peer netip.AddrPort, name string) {
-	r.trouble(slog.LevelWarn, "unconfirmed", peer, "Can't confirm that an agent received its key; the key stays valid, and the agent may enrol again.",
+	r.trouble(slog.LevelWarn, dropUnconfirmed, peer, "Can't confirm that an agent received its key; the key stays valid, and the agent may enrol again.",
 		slog.String("name", name), slog.String("address", peer.Addr().String()))
 }
 

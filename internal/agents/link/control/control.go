@@ -194,7 +194,7 @@ const (
 func (h *Handler) Control(from listener.Peer, text []byte) {
 	id, err := agent.ParseID(from.ID)
 	if err != nil || id == agent.Manager {
-		h.dropped.NoteEach(slog.LevelWarn, "invalid agent id", "agent "+from.ID, "Ignoring messages from an agent with an invalid id; fix its line in client.keys", slog.String("agent", from.ID))
+		h.dropped.NoteEach(slog.LevelWarn, dropInvalidID, "agent "+from.ID, "Ignoring messages from an agent with an invalid id; fix its line in client.keys", slog.String("agent", from.ID))
 		return
 	}
 	switch kind, rest := classify(text); kind {
@@ -218,7 +218,7 @@ func (h *Handler) Control(from listener.Peer, text []byte) {
 		h.reply(id, from, ackMessage)
 		h.enqueue(id, from, change{kind: kind, text: rest})
 	default:
-		h.dropped.NoteEach(slog.LevelWarn, "malformed control message", "agent "+from.ID, fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
+		h.dropped.NoteEach(slog.LevelWarn, listener.DropMalformedControl, "agent "+from.ID, fmt.Sprintf("Invalid message from agent: '%s' (%s)", from.Name, from.ID))
 	}
 }
 
@@ -277,7 +277,7 @@ func (h *Handler) reportStop(from listener.Peer) {
 // behind.
 func (h *Handler) noteLostStop(event string) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(event, "1:["), "]")
-	h.dropped.Note(slog.LevelWarn, "stop event lost", "agent "+id, "Events about stopped agents were lost because the analysis was behind")
+	h.dropped.Note(slog.LevelWarn, dropStopEvent, "agent "+id, "Events about stopped agents were lost because the analysis was behind")
 }
 
 // stopTimeout limits how long Run flushes pending changes after its context ends.

@@ -34,7 +34,7 @@ func (h *Handler) startup(id agent.ID, from listener.Peer, text []byte) {
 	version, known := parseStartup(text)
 	switch {
 	case !known:
-		h.dropped.NoteEach(slog.LevelError, "no version", "agent "+from.ID, fmt.Sprintf("Error getting version from agent '%s'", from.ID))
+		h.dropped.NoteEach(slog.LevelError, dropNoVersion, "agent "+from.ID, fmt.Sprintf("Error getting version from agent '%s'", from.ID))
 		h.reply(id, from, noVersionMessage)
 		h.enqueue(id, from, change{kind: traffic.Startup, code: codeNoVersion})
 	case !h.c.AllowHigher && enrolment.IsTooNew(version, h.c.Release.Get()):

@@ -17,6 +17,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/wazuhversion"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/sqlitedb"
 )
@@ -75,7 +76,7 @@ const maxMissing = 60
 func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer, changes []change) (left []change, err error) {
 	defer func() {
 		if v := recover(); v != nil { // recover, so that a bug loses only this agent's pending changes
-			h.dropped.Note(slog.LevelError, "panic", "agent "+peer.ID, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
+			h.dropped.Note(slog.LevelError, droppedinput.Panic, "agent "+peer.ID, "Panic while writing the state of an agent; the update is lost. Please report this bug.",
 				slog.String("agent", m.id.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 		}
 	}()
@@ -87,7 +88,7 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 		changes = slices.DeleteFunc(changes, func(c change) bool { return c.kind != traffic.Shutdown })
 		for range all - len(changes) {
 			h.orphaned.Add(1)
-			h.dropped.Note(slog.LevelInfo, "outdated control message", "agent "+peer.ID, "Ignored a control message from an agent's previous connection.")
+			h.dropped.Note(slog.LevelInfo, listener.DropOutdated, "agent "+peer.ID, "Ignored a control message from an agent's previous connection.")
 		}
 	}
 	for i := range changes {
@@ -109,7 +110,7 @@ func (h *Handler) apply(ctx context.Context, m *trackedAgent, peer listener.Peer
 			return changes[i:], err
 		}
 		if err != nil && !m.row.refused {
-			h.dropped.NoteEach(slog.LevelWarn, "keep-alive refused", "agent "+peer.ID,
+			h.dropped.NoteEach(slog.LevelWarn, dropKeepalive, "agent "+peer.ID,
 				fmt.Sprintf("Unable to save last keepalive and set connection status as active for agent: %v", m.id), slog.Any("err", err))
 		}
 		m.row.refused = err != nil

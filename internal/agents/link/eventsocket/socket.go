@@ -70,7 +70,7 @@ func (s *Socket) Submit(ctx context.Context, event []byte) error {
 	if err == nil && len(event) > maxText {
 		location, _, _ := bytes.Cut(event[2:], []byte(":"))
 		sender, _, _ := bytes.Cut(location, []byte("->"))
-		s.dropped.Note(slog.LevelWarn, "event too long", string(sender), "An event is too long for the external analysis, and was cut.", slog.Int("bytes", len(event)))
+		s.dropped.Note(slog.LevelWarn, dropTooLong, string(sender), "An event is too long for the external analysis, and was cut.", slog.Int("bytes", len(event)))
 	}
 	return err
 }

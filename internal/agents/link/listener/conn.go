@@ -252,7 +252,7 @@ func (c *conn) noteUnfinished() {
 		if a := c.agent.Load(); a != nil {
 			sender = "agent " + a.id
 		}
-		c.l.dropped.Note(slog.LevelWarn, "incomplete message", sender, "A connection ended within a message, which is lost.", slog.Int("bytes", lost))
+		c.l.dropped.Note(slog.LevelWarn, dropIncomplete, sender, "A connection ended within a message, which is lost.", slog.Int("bytes", lost))
 	}
 }
 

@@ -21,12 +21,12 @@ func (l *Listener) formatEvent(s *sender, from netip.AddrPort, text []byte) *[]b
 	l.count.events.Add(1)
 	text, lost, _ := bytes.Cut(text, []byte{0})
 	if len(lost) > 0 && len(bytes.Trim(lost, "\x00\r\n")) > 0 {
-		l.dropped.Note(slog.LevelWarn, "zero byte", "agent "+s.agent.id,
+		l.dropped.Note(slog.LevelWarn, dropZeroByte, "agent "+s.agent.id,
 			"An event has a zero byte; the text after it is lost. If the log is in UTF-16, convert it.", slog.String("message", logging.Cut(string(text))))
 	}
 	if len(text) < 2 || text[1] != ':' {
 		l.countLost(BadEvent, 1)
-		l.dropped.NoteEach(slog.LevelError, "malformed event", "agent "+s.agent.id, "(1106): String not correctly formatted.", slog.String("from", from.String()))
+		l.dropped.NoteEach(slog.LevelError, dropMalformedEvent, "agent "+s.agent.id, "(1106): String not correctly formatted.", slog.String("from", from.String()))
 		return nil
 	}
 	if bytes.HasPrefix(text[2:], []byte("keepalive:")) {
@@ -205,7 +205,7 @@ func (l *Listener) submit(event []byte) bool {
 	}
 	if err != nil {
 		l.countLost(Rejected, 1)
-		l.dropped.Note(slog.LevelError, "event rejected", senderOf(event), "The analysis is rejecting events; they are lost", slog.Any("err", err))
+		l.dropped.Note(slog.LevelError, dropRejected, senderOf(event), "The analysis is rejecting events; they are lost", slog.Any("err", err))
 	}
 	return true
 }
@@ -220,7 +220,7 @@ func senderOf(event []byte) string {
 // sender's name from first, one of those events.
 func (l *Listener) noteStopped(first []byte, events int) {
 	l.countLost(Stopped, events)
-	l.dropped.Note(slog.LevelWarn, "node stopping", senderOf(first), "The node is stopping while the analysis is behind; events are lost.", slog.Int("events", events))
+	l.dropped.Note(slog.LevelWarn, dropStopping, senderOf(first), "The node is stopping while the analysis is behind; events are lost.", slog.Int("events", events))
 }
 
 // countLost adds events to the loss counter for the given reason.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 )
 
@@ -46,7 +47,7 @@ func open(text *[]byte, key *envelope.Key, sealed []byte) (envelope.Message, err
 func (l *Listener) recoverPanic(from netip.AddrPort) {
 	if v := recover(); v != nil {
 		l.count.refused[Malformed].Add(1)
-		l.dropped.Note(slog.LevelError, "panic", from.Addr().String(), "Panic while handling a message from an agent; the message is lost. Please report this bug.",
+		l.dropped.Note(slog.LevelError, droppedinput.Panic, from.Addr().String(), "Panic while handling a message from an agent; the message is lost. Please report this bug.",
 			slog.String("from", from.String()), slog.Any("panic", v), slog.String("stack", string(debug.Stack())))
 	}
 }
@@ -172,7 +173,7 @@ func (l *Listener) control(s *sender, c *conn, from netip.AddrPort, text []byte)
 	defer l.endHandshake(s.agent, c, from)
 	if c != nil && c.replaced.Load() {
 		l.count.orphaned.Add(1)
-		l.dropped.Note(slog.LevelInfo, "outdated control message", "agent "+s.agent.id, "Ignored a control message from an agent's previous connection.")
+		l.dropped.Note(slog.LevelInfo, DropOutdated, "agent "+s.agent.id, "Ignored a control message from an agent's previous connection.")
 		return
 	}
 	l.count.control.Add(1)

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/envelope"
 	"testudo/internal/installation/agent"
+	"testudo/internal/platform/droppedinput"
 )
 
 // refusal is the error for a refused message.
@@ -48,8 +49,16 @@ const (
 )
 
 // String returns the reason in lower case.
-func (r Reason) String() string {
-	return [...]string{"malformed", "unknown agent", "wrong address", "wrong key", "repeated", "in use"}[r]
+func (r Reason) String() string { return dropReasons[r].Name }
+
+// dropReasons holds the declaration of each Reason.
+var dropReasons = [reasons]droppedinput.Reason{
+	Malformed:    dropMalformed,
+	UnknownAgent: dropUnknownAgent,
+	WrongAddress: dropWrongAddress,
+	WrongKey:     dropWrongKey,
+	Repeated:     dropRepeated,
+	InUse:        dropInUse,
 }
 
 // requestKey calls Config.UnknownKey if err is about a missing or wrong key.
@@ -72,7 +81,7 @@ func (l *Listener) refuse(err error, from netip.AddrPort, connection uint64) {
 	if r.agent != "" { // rate-limit the log per agent, because many agents may share an address
 		sender = "agent " + r.agent + " at " + sender
 	}
-	l.dropped.NoteEach(r.level, r.reason.String(), sender, r.text, slog.String("from", from.String()))
+	l.dropped.NoteEach(r.level, dropReasons[r.reason], sender, r.text, slog.String("from", from.String()))
 	if r.undecrypted && connection > 0 {
 		l.undecrypted.Warn(fmt.Sprintf("Decrypt the message fail, socket %d", connection))
 	}

@@ -109,7 +109,7 @@ func (d *udpServer) push(event []byte) {
 		line = "An agent has used up its share of the spool; its events are lost. Switch it to TCP."
 	}
 	d.l.countLost(QueueFull, 1)
-	d.l.dropped.Note(slog.LevelWarn, "queue full", senderOf(event), line, slog.String("protocol", "udp"))
+	d.l.dropped.Note(slog.LevelWarn, dropQueueFull, senderOf(event), line, slog.String("protocol", "udp"))
 }
 
 // submit passes queued events to the analysis engine until the socket is closed and the

@@ -50,7 +50,7 @@ func parseResponse(datagram []byte) (r response, ok bool) {
 func (s *Server) respond(datagram []byte) {
 	r, ok := parseResponse(datagram)
 	if !ok {
-		s.dropped.NoteEach(slog.LevelError, "malformed response", "a program at queue/alerts/ar", "(1310): Invalid active response (execd) message '"+logging.Quote(string(datagram))+"'.")
+		s.dropped.NoteEach(slog.LevelError, dropMalformedResponse, "a program at queue/alerts/ar", "(1310): Invalid active response (execd) message '"+logging.Quote(string(datagram))+"'.")
 		return
 	}
 	if !r.toAll {
@@ -75,7 +75,7 @@ func (s *Server) send(id string, message []byte, kind traffic.Kind) {
 	err := s.c.Sender.Send(id, message)
 	switch {
 	case errors.Is(err, listener.ErrUnknownAgent):
-		s.dropped.NoteEach(slog.LevelError, "response for unknown agent", "the analysis, to agent "+id, fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))
+		s.dropped.NoteEach(slog.LevelError, dropUnknownAgent, "the analysis, to agent "+id, fmt.Sprintf("(1320): Agent '%s' not found.", logging.Quote(id)))
 	case errors.Is(err, listener.ErrQueueFull) && s.retries.add(l):
 	default:
 		s.recordResult(id, kind, err)
@@ -96,5 +96,5 @@ func (s *Server) dumpPolicy(datagram []byte) {
 		s.send(id, []byte("#!-"+text), traffic.PolicyDump)
 		return
 	}
-	s.dropped.Note(slog.LevelWarn, "malformed policy request", "a program at queue/alerts/cfgarq", "Ignored a malformed request for policy results.")
+	s.dropped.Note(slog.LevelWarn, dropMalformedPolicyRequest, "a program at queue/alerts/cfgarq", "Ignored a malformed request for policy results.")
 }

@@ -115,10 +115,10 @@ func (s *Server) recordResult(id string, kind traffic.Kind, err error) {
 	case err == nil:
 		s.c.Counts.Add(number, kind)
 	case errors.Is(err, listener.ErrNotConnected):
-		s.dropped.Note(slog.LevelInfo, "agent not connected", "the analysis, to agent "+id, fmt.Sprintf("(1245): Sending message to disconnected agent '%s'.", id))
+		s.dropped.Note(slog.LevelInfo, dropNotConnected, "the analysis, to agent "+id, fmt.Sprintf("(1245): Sending message to disconnected agent '%s'.", id))
 	default:
 		s.c.Counts.Add(number, traffic.Discarded)
-		s.dropped.NoteEach(slog.LevelWarn, "agent not reading", "the analysis, to agent "+id,
+		s.dropped.NoteEach(slog.LevelWarn, dropNotReading, "the analysis, to agent "+id,
 			"Package dropped. The agent isn't reading its messages", slog.String("agent", id), slog.Any("err", err))
 	}
 }

@@ -235,7 +235,7 @@ func (q *call) wait(ctx context.Context, d time.Duration, late error) ([]byte, e
 func (d *Client) Answer(from listener.Peer, text []byte) {
 	counter, rest, ok := bytes.Cut(text, []byte(" "))
 	if !ok {
-		d.dropped.NoteEach(slog.LevelError, "malformed control message", "agent "+from.ID, "Request control format error.", slog.String("agent", from.ID))
+		d.dropped.NoteEach(slog.LevelError, listener.DropMalformedControl, "agent "+from.ID, "Request control format error.", slog.String("agent", from.ID))
 		return
 	}
 	d.mu.Lock()
@@ -253,7 +253,7 @@ func (d *Client) Answer(from listener.Peer, text []byte) {
 		}
 	}
 	if q == nil || q.agent != from.ID {
-		d.dropped.Note(slog.LevelInfo, "late answer", "agent "+from.ID, "Ignored an answer of an agent, because no request waits for it any more.")
+		d.dropped.Note(slog.LevelInfo, dropLateAnswer, "agent "+from.ID, "Ignored an answer of an agent, because no request waits for it any more.")
 		return
 	}
 	select {

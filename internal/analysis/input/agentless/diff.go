@@ -47,7 +47,7 @@ func (j *job) compare(ctx context.Context, current []byte) error {
 		return err
 	}
 	if len(difference) >= maxDiff {
-		j.noteCut("agentless change cut", "A change is too long for its event, and was cut. All of it is in queue/diff.")
+		j.noteCut(dropChangeCut, "A change is too long for its event, and was cut. All of it is in queue/diff.")
 		difference = append(wholeLines(difference[:maxDiff-len(moreChanges)]), moreChanges...)
 	}
 	if err := j.submit(ctx, logQueue, "wazuh-agentlessd", "ossec: agentless: Change detected:\n"+string(difference)); err != nil {

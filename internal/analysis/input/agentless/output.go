@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"testudo/internal/analysis/notify/forward"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/logging"
 )
 
@@ -39,7 +40,7 @@ func (j *job) interpret(ctx context.Context, output []byte) (r result, err error
 	secrets, infos := j.passwords(), 0
 	for line, isCut := range lines(output) {
 		if isCut {
-			j.noteCut("agentless line cut", "A line of a script has a carriage return or a zero byte; the text after it is lost.")
+			j.noteCut(dropLineCut, "A line of a script has a carriage return or a zero byte; the text after it is lost.")
 		}
 		switch word, text := cutKeyword(line); {
 		case word == "ERROR":
@@ -49,7 +50,7 @@ func (j *job) interpret(ctx context.Context, output []byte) (r result, err error
 			if infos <= maxInfo {
 				j.Log.Info(j.prefix() + logging.Cut(forward.Redact(text, secrets)))
 			} else {
-				j.noteCut("agentless lines not logged", "A script prints too many INFO lines; only the first 50 are logged.")
+				j.noteCut(dropInfoLines, "A script prints too many INFO lines; only the first 50 are logged.")
 			}
 		case word == "FWD":
 			r.events++
@@ -77,7 +78,7 @@ func cutKeyword(line string) (word, text string) {
 	return "", line
 }
 
-func (j *job) noteCut(reason, line string) {
+func (j *job) noteCut(reason droppedinput.Reason, line string) {
 	j.dropped.Note(slog.LevelWarn, reason, j.host.Name, line, slog.String("script", j.check.Script))
 }
 

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/droppedinput"
 	"testudo/internal/platform/unixsock"
 )
 
@@ -48,7 +49,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 		return err
 	})
 	if err != nil {
-		a.noteUnsent(c, "API event not sent")
+		a.noteUnsent(c, dropEventUnsent)
 		return nil, errcode.Wrap(errcode.SocketIO, "the events can't be written to disk", err)
 	}
 	return r, nil
@@ -58,7 +59,7 @@ func (a *API) sendEvents(ctx context.Context, c *dapi.Call, args eventsArgs) (re
 func (a *API) sendToSocket(ctx context.Context, c *dapi.Call, events []string) (result.Result, error) {
 	socket := unixsock.OneWayClient{Path: a.path(layout.EventSocket)}
 	if err := socket.Connect(); err != nil {
-		a.noteUnsent(c, "API event not sent")
+		a.noteUnsent(c, dropEventUnsent)
 		return nil, errcode.Wrap(errcode.QueueUnreachable, layout.EventSocket, err)
 	}
 	defer socket.Close()
@@ -78,10 +79,10 @@ func (a *API) sendEach(c *dapi.Call, events []string, destination string, send f
 	for _, event := range events {
 		if len(eventHeader)+len(event) > maxEventBytes {
 			r.Fail(tooLarge, errcode.TextID(event))
-			a.noteUnsent(c, "API event too long")
+			a.noteUnsent(c, dropEventTooLong)
 		} else if err := send([]byte(eventHeader + event)); err != nil {
 			r.Fail(unsent, errcode.TextID(event))
-			a.noteUnsent(c, "API event not sent")
+			a.noteUnsent(c, dropEventUnsent)
 		} else if err := r.Add(event); err != nil {
 			return nil, err
 		}
@@ -89,6 +90,6 @@ func (a *API) sendEach(c *dapi.Call, events []string, destination string, send f
 	return r, nil
 }
 
-func (a *API) noteUnsent(c *dapi.Call, reason string) {
+func (a *API) noteUnsent(c *dapi.Call, reason droppedinput.Reason) {
 	a.dropped.Note(slog.LevelWarn, reason, "API user "+c.User, "An event from POST /events didn't reach the analysis; the answer says so.")
 }
