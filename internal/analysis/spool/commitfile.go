@@ -122,7 +122,9 @@ func (f *commitFile) empty() {
 		f.length = f.end + spareBytes
 		_ = f.open.Truncate(f.length)
 	}
-	f.end, f.sum, f.hasAllOutputs = 0, 0, false
+	f.end = 0
+	f.sum = 0
+	f.hasAllOutputs = false
 	clear(f.sizes)
 }
 

@@ -127,9 +127,13 @@ func (s *Spool) SaveMemory(snapshot []byte) error {
 	old.limit = old.size + slack // after a failure, don't retry at once
 	var err error
 	next.file, err = s.create(filepath.Base(next.path()), func(file *os.File) error {
-		_, headerErr := file.Write(header)
-		_, err := file.Write(snapshot)
-		return errors.Join(headerErr, err, SyncFile(file))
+		if _, err := file.Write(header); err != nil {
+			return err
+		}
+		if _, err := file.Write(snapshot); err != nil {
+			return err
+		}
+		return SyncFile(file)
 	})
 	if err != nil {
 		return fmt.Errorf("save the counts of frequency rules: %w", err)

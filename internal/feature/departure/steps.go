@@ -32,7 +32,12 @@ const (
 	noticeAfter = time.Second      // the worker reports a step's obstacle after this time
 	noticeTime  = 2 * time.Second  // the timeout of that report
 	masterWait  = 10 * time.Second // the timeout of the request to leave; it covers a failover
+	// askPause separates two requests to leave, so that they stay well below the master's maxNotices.
+	askPause = masterWait / (maxNotices / 2)
 )
+
+// eventsLeft is the obstacle while the spool isn't empty.
+const eventsLeft = "it had events left to analyse"
 
 // Node holds the parts of the node that Steps uses.
 type Node struct {
@@ -88,7 +93,7 @@ func (s *Steps) Analyse(ctx context.Context) {
 		return
 	}
 	s.obstacle = s.await(ctx, patience, func() (int64, string) {
-		return int64(s.Unanalysed()), "it had events left to analyse"
+		return int64(s.Unanalysed()), eventsLeft
 	})
 }
 
@@ -98,7 +103,7 @@ func (s *Steps) Deliver(ctx context.Context) {
 		return
 	}
 	if s.Unanalysed() > 0 { // an event may have arrived on the local socket
-		s.obstacle = "it had events left to analyse"
+		s.obstacle = eventsLeft
 	}
 	written := time.Now()
 	obstacle := s.await(ctx, patience, func() (int64, string) { return describe(s.Undelivered(written)) })
@@ -127,7 +132,8 @@ func describe(rest []forward.Unfinished) (size int64, obstacle string) {
 // killed.
 func (s *Steps) await(ctx context.Context, patience time.Duration, backlog func() (size int64, obstacle string)) string {
 	began := time.Now()
-	least, shrunk := int64(math.MaxInt64), began
+	least := int64(math.MaxInt64)
+	shrunk := began
 	for {
 		size, obstacle := backlog()
 		if size <= 0 {
@@ -221,7 +227,7 @@ func (s *Steps) ask(ctx context.Context) (notice, error) {
 	defer cancel()
 	for {
 		reply, err := s.Master.tell(ctx, notice{})
-		if err == nil || errors.Is(err, errOldMaster) || !lifecycle.Sleep(ctx, masterWait/(maxNotices/2)) {
+		if err == nil || errors.Is(err, errOldMaster) || !lifecycle.Sleep(ctx, askPause) {
 			return reply, err
 		}
 	}

@@ -85,7 +85,9 @@ func (m *Master) Run(ctx context.Context) error {
 	board := m.Health.Scope()
 	defer board.ClearOwn()
 	for lifecycle.WaitTick(ctx, roundInterval) {
-		for m.round(ctx, board) && lifecycle.Sleep(ctx, hurriedInterval) {
+		isUrgent := m.round(ctx, board)
+		for isUrgent && lifecycle.Sleep(ctx, hurriedInterval) {
+			isUrgent = m.round(ctx, board)
 		}
 	}
 	return nil
@@ -110,12 +112,14 @@ func (m *Master) round(ctx context.Context, board *status.Board) (isUrgent bool)
 	now := time.Now()
 	orders := m.clones.examine(suspects, states, now, now.Sub(began))
 	isUrgent = len(m.orders)+len(orders) > 0 // the next round brings the answers to this round's orders
-	m.orders, m.holders = orders, holdersIn(states)
+	m.orders = orders
+	m.holders = holdersIn(states)
 	for _, gap := range gaps {
 		delete(m.cursors, gap.Node) // its suspects were dropped, so it lists its agents again
 	}
 
-	keys, reports := m.Judge.Keys.Text(), map[string]refusals.Report{}
+	keys := m.Judge.Keys.Text()
+	reports := map[string]refusals.Report{}
 	for node, s := range states {
 		m.cursors[node] = cursor{sessions[node], s.Newest}
 		for _, id := range s.Arrived {
@@ -139,13 +143,14 @@ func (m *Master) round(ctx context.Context, board *status.Board) (isUrgent bool)
 func (m *Master) requests(links []agent.ID) (map[string]request, map[string]*session.Session) {
 	slices.Sort(links)
 	links = slices.Compact(links)
-	names, shared := m.Cluster.Names(), m.sharedKeys()
+	names := m.Cluster.Names()
+	shared := m.sharedKeys()
 	requests, sessions := map[string]request{}, map[string]*session.Session{}
 	for _, node := range names {
 		sessions[node] = m.Cluster.Session(node)
 		r := &round{Shared: shared}
 		switch known := m.cursors[node]; {
-		case len(names) == 1:
+		case len(names) == 1: // a clone needs a second node
 		case known.session == sessions[node]:
 			r.Since = &known.newest
 		default:

@@ -85,8 +85,12 @@ func (c *snapshot) list(ctx context.Context, items map[string]source.Item, q Que
 }
 
 func matches(item source.Item, text string) bool {
-	return slices.Contains([]string{"", item.ID, string(item.Kind), string(item.State), item.AgentID}, text) ||
-		strings.Contains(strings.ToLower(item.Name+"\n"+item.Log+"\n"+item.Place()), text)
+	exactValues := []string{item.ID, string(item.Kind), string(item.State), item.AgentID}
+	if text == "" || slices.Contains(exactValues, text) {
+		return true
+	}
+	names := strings.ToLower(item.Name + "\n" + item.Log + "\n" + item.Place())
+	return strings.Contains(names, text)
 }
 
 func compareItems(a, b source.Item) int {

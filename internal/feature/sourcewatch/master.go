@@ -119,6 +119,12 @@ func (m *Master) lock(ctx context.Context, c *snapshot) {
 // unlock brings the conditions in line with the tracker, and unlocks m.mu.
 func (m *Master) unlock() {
 	defer m.mu.Unlock()
+	m.reportSilent()
+	m.reportNotUnderstood()
+}
+
+// reportSilent raises or clears sourcesSilent. The caller holds m.mu.
+func (m *Master) reportSilent() {
 	silences := 0
 	for _, r := range m.tracker.records {
 		if r.IsSilent && r.orphaned == 0 {
@@ -127,10 +133,14 @@ func (m *Master) unlock() {
 	}
 	if silences == 0 {
 		m.Health.Clear(sourcesSilent)
-	} else {
-		m.Health.Raise(sourcesSilent, fmt.Sprintf("Sources that were steady have fallen silent: %d.", silences),
-			"'testudo sources silent' lists them. If one is gone on purpose, run 'testudo sources accept SOURCE'.")
+		return
 	}
+	m.Health.Raise(sourcesSilent, fmt.Sprintf("Sources that were steady have fallen silent: %d.", silences),
+		"'testudo sources silent' lists them. If one is gone on purpose, run 'testudo sources accept SOURCE'.")
+}
+
+// reportNotUnderstood raises or clears notUnderstood. The caller holds m.mu.
+func (m *Master) reportNotUnderstood() {
 	titles := m.tracker.unknownTitles()
 	if len(titles) == 0 {
 		m.Health.Clear(notUnderstood)

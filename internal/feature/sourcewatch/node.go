@@ -41,7 +41,8 @@ type Acceptance struct {
 
 // names reports whether a is about the source with this id.
 func (a Acceptance) names(id string, s source.Source) bool {
-	return id == a.Source || a.namesFold(s) || !s.HasAgent() && (s.Name == a.Source || s.Address == a.Source)
+	hasThatName := !s.HasAgent() && (s.Name == a.Source || s.Address == a.Source)
+	return id == a.Source || a.namesFold(s) || hasThatName
 }
 
 // namesFold reports whether a is about the source's log on all hosts.

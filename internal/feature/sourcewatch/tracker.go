@@ -38,9 +38,9 @@ type tracker struct {
 	full    map[source.Sender]bool // the senders whose quota was exhausted in the last round
 }
 
-// openTracker returns a tracker with the stored records. It skips the damaged ones, and reports one of them.
+// openTracker returns a tracker with the stored records.
 func openTracker(set config.SourceSettings, stored ledger.Records) *tracker {
-	b := &tracker{
+	t := &tracker{
 		set:     set,
 		records: map[string]*record{},
 		saved:   map[string]record{},
@@ -48,11 +48,11 @@ func openTracker(set config.SourceSettings, stored ledger.Records) *tracker {
 		full:    map[source.Sender]bool{},
 	}
 	for id, r := range ledger.DecodeJSON[record](stored) {
-		b.saved[id] = r
-		b.records[id] = &r
-		b.quota.Add(r.Sender()) // the limit may be too low until a restore has brought the keys back
+		t.saved[id] = r
+		t.records[id] = &r
+		t.quota.Add(r.Sender()) // the limit may be too low until a restore has brought the keys back
 	}
-	return b
+	return t
 }
 
 func (t *tracker) insert(id string, r *record, agents int) {
@@ -75,7 +75,8 @@ func (t *tracker) admit(c *snapshot, agents int, now time.Time) {
 		if t.records[id] == nil && !isExempt {
 			r := &record{Source: s.Source, Wider: s.Wider, Node: s.latest, First: now, Last: s.Last}
 			r.IsFoldAccepted = isFolded && accepted[fold]
-			r.IsAccepted = r.IsFoldAccepted || t.records[s.Wider] != nil && t.records[s.Wider].IsAccepted
+			wider := t.records[s.Wider]
+			r.IsAccepted = r.IsFoldAccepted || wider != nil && wider.IsAccepted
 			t.insert(id, r, agents)
 		}
 		if r := t.records[id]; r != nil && s.idle < day {

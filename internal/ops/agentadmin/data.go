@@ -126,7 +126,7 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 		if hasNoDatabase(err) {
 			return Rows{}, nil
 		}
-		if isStale(outcome.Failed[id]) {
+		if hasCode(outcome.Failed[id], errcode.DataStale) {
 			rows.IsStale = true
 			err = nil
 		}
@@ -138,11 +138,6 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 			return rows, a.node.Advise(err)
 		}
 	}
-}
-
-func isStale(err error) bool {
-	refusal, ok := errors.AsType[*client.Error](err)
-	return ok && refusal.Code == int(errcode.DataStale) || errcode.Has(err, errcode.DataStale)
 }
 
 // hasNoDatabase reports whether err only says that an agent has never reported anything.

@@ -111,7 +111,7 @@ func (c conf) plan(s system, log source) (section string, _ Log) {
 	}
 
 	state.Line = own.Line
-	state.Warning = s.doubt(own.Element, log)
+	state.Warning = s.warningAbout(own.Element, log)
 	if own.isForAll {
 		state.State = Own
 		return "", state

@@ -70,13 +70,15 @@ func (s system) find(roots []*rulexml.Element, log source) (found ownSection) {
 
 // isAllOf reports whether an <agent_config> surely applies to all hosts of the system.
 func (s system) isAllOf(root *rulexml.Element) bool {
-	isPart := func(pattern string) bool { return strings.Contains("^"+s.prefix, pattern) }
+	matchesAll := func(pattern string) bool { return strings.Contains("^"+s.prefix, pattern) }
 	for _, a := range root.Attrs {
 		switch a.Name {
 		case "name", "profile":
 			return false
 		case "os":
-			if strings.HasPrefix(a.Value, "!") || !slices.ContainsFunc(strings.Split(strings.ToLower(a.Value), "|"), isPart) {
+			isNegated := strings.HasPrefix(a.Value, "!")
+			alternatives := strings.Split(strings.ToLower(a.Value), "|")
+			if isNegated || !slices.ContainsFunc(alternatives, matchesAll) {
 				return false
 			}
 		}
@@ -98,8 +100,8 @@ func (s system) reads(section *rulexml.Element, log source) bool {
 	return isIncluded && !isExcluded
 }
 
-// doubt returns the reason why the user's section may not send all that the rules need, or "".
-func (s system) doubt(section *rulexml.Element, log source) string {
+// warningAbout returns the reason why the user's section may not send all that the rules need, or "".
+func (s system) warningAbout(section *rulexml.Element, log source) string {
 	if option(section, "log_format") != s.format {
 		return "the rules need the <log_format> " + s.format
 	}

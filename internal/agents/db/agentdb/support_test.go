@@ -100,3 +100,7 @@ func dump(t testing.TB, s *Store, query string, args ...any) string {
 	}
 	return string(p.page().JSON)
 }
+
+// reloadRoster makes the writer reload all records after the commit. Call it after changing rows without
+// edit, add or remove.
+func (t *tx) reloadRoster() { t.reload = true }

@@ -28,7 +28,7 @@ type tx struct {
 	removals       []removedagents.Agent // see noteRemoval
 	groupsChanged  bool                  // the global group hash may have changed
 	relabelled     []agent.ID            // their labels or groups may have changed; see Store.LabelsEpoch
-	reload         bool                  // reload all in-memory records after the commit
+	reload         bool                  // reload all in-memory records after the commit; only tests set it
 
 	lease     ledger.Lease    // nil unless this is an elected master
 	termOver  bool            // this node's term as elected master has ended; see Store.Follow
@@ -127,7 +127,3 @@ func (t *tx) noteRegrouping(id agent.ID) {
 	t.groupsChanged = true
 	t.relabelled = append(t.relabelled, id)
 }
-
-// reloadRoster makes the writer reload all records after the commit. Tests use it after
-// changing rows without edit, add or remove.
-func (t *tx) reloadRoster() { t.reload = true }

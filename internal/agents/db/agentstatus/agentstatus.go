@@ -201,24 +201,31 @@ func (t *Tracker) sweep(ctx context.Context) {
 		t.log.Info("Marked silent agents as disconnected.", slog.Int("agents", n), slog.Duration("silence", t.cfg.Silence))
 		t.cfg.Metrics.Add(timedOutTotal, int64(n))
 	}
-	watched := n - ephemeral
-	present := before.connected() - t.elsewhere(before) - ephemeral
-	if watched >= manySilent {
-		stillConnected, _ := t.countEphemeral(ctx)
-		present = max(present-stillConnected, watched)
-	}
-	if watched >= manySilent && watched > present/2 {
-		t.connectedBefore = present
-		t.isWarning.Store(true)
-		t.cfg.Health.Raise(condition,
-			fmt.Sprintf("%d of %d agents fell silent at about the same time.", watched, present),
-			"Check that their nodes are running and that the network and any load balancer in front of them work.")
-	}
+	t.warnIfMostFellSilent(ctx, before, n-ephemeral, ephemeral)
 	if err != nil {
 		t.sweepFailures.Fail(t.log, slog.LevelError, "Can't mark silent agents as disconnected; retrying.", slog.Any("error", err))
 		return
 	}
 	t.sweepFailures.Recovered(t.log, "Marking silent agents as disconnected works again.")
+}
+
+// warnIfMostFellSilent raises the condition if a sweep has disconnected most of the watched agents. before
+// holds the counts before that sweep; watched and ephemeral count the agents that it has disconnected.
+func (t *Tracker) warnIfMostFellSilent(ctx context.Context, before Counts, watched, ephemeral int) {
+	if watched < manySilent {
+		return
+	}
+	connectedEphemeral, _ := t.countEphemeral(ctx)
+	present := before.connected() - t.elsewhere(before) - ephemeral - connectedEphemeral
+	present = max(present, watched)
+	if watched <= present/2 {
+		return
+	}
+	t.connectedBefore = present
+	t.isWarning.Store(true)
+	t.cfg.Health.Raise(condition,
+		fmt.Sprintf("%d of %d agents fell silent at about the same time.", watched, present),
+		"Check that their nodes are running and that the network and any load balancer in front of them work.")
 }
 
 // disconnect marks the agents that have been silent for too long as disconnected. It

@@ -36,7 +36,8 @@ func ParseGlobalCheck(command string) (_ GlobalCheck, ok bool) {
 	_, ok = readMembers(args, []string{"id", "begin", "end", "checksum"}, m[:])
 	id, begin, end, sum := m[0], m[1], m[2], m[3]
 	hasRange := begin.isString() && end.isString() && sum.isString()
-	if !ok || !id.isNumber() || !isClear && !hasRange {
+	isComplete := id.isNumber() && (isClear || hasRange)
+	if !ok || !isComplete {
 		return GlobalCheck{}, false
 	}
 	digest := maphash.Comparable(digestSeed, [...]string{action, begin.text, end.text, sum.text})

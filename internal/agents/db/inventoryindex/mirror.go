@@ -194,7 +194,9 @@ func (m *Mirror) round(ctx context.Context, now time.Time) {
 		switch t := &m.targets[i]; {
 		case t.failure != nil:
 			t.failures++
-			t.err, t.failure, t.inspectAt = t.failure, nil, now.Add(roundRetries.Pause(t.failures))
+			t.err = t.failure
+			t.failure = nil
+			t.inspectAt = now.Add(roundRetries.Pause(t.failures))
 		case ready.has(i):
 			t.err, t.failures = nil, 0
 		}

@@ -85,14 +85,19 @@ func checkBlock(_ string, value []byte) error {
 	if len(b) > 0 && b[0] > blockVersion {
 		return statefile.ErrTooNew
 	}
-	if len(b) < headerSize || b[0] != blockVersion || b.len() < 0 || b.len() > (len(b)-headerSize)/entrySize {
+	if len(b) < headerSize || b[0] != blockVersion {
+		return errMalformed
+	}
+	maxEntries := (len(b) - headerSize) / entrySize
+	if b.len() < 0 || b.len() > maxEntries {
 		return errMalformed
 	}
 	lists := b.lists()
 	for i := range b.len() {
 		offset := b.offset(i)
 		isLine := offset < uint32(len(lists)) && (offset == 0 || lists[offset-1] == '\n')
-		if !isLine || i > 0 && compareAgents(b.entry(i-1), b.entry(i)) >= 0 {
+		isSorted := i == 0 || compareAgents(b.entry(i-1), b.entry(i)) < 0
+		if !isLine || !isSorted {
 			return errMalformed
 		}
 	}

@@ -86,7 +86,7 @@ type agentRow struct {
 	AddedAt        int64        `json:"date_add"`
 }
 
-func (e agents) readRow(ctx context.Context, id agent.ID) (r agentRow, there bool, err error) {
+func (e agents) readRow(ctx context.Context, id agent.ID) (r agentRow, exists bool, err error) {
 	page, err := e.table.AgentInfo(ctx, id)
 	if err != nil {
 		return r, false, err
@@ -103,8 +103,8 @@ func (e agents) readRow(ctx context.Context, id agent.ID) (r agentRow, there boo
 
 // State implements registrar.Agents.
 func (e agents) State(ctx context.Context, id agent.ID) (enrolment.Existing, error) {
-	r, there, err := e.readRow(ctx, id)
-	if err != nil || !there {
+	r, exists, err := e.readRow(ctx, id)
+	if err != nil || !exists {
 		return enrolment.Existing{}, err
 	}
 	return enrolment.Existing{Known: true, Status: r.Status, DisconnectedAt: r.DisconnectedAt, AddedAt: r.AddedAt}, nil
@@ -146,9 +146,9 @@ func (e agents) checkFailedInsert(ctx context.Context, want agentdb.NewAgent, ca
 	if !isDatabaseReply(cause) {
 		return cause
 	}
-	r, there, err := e.readRow(ctx, want.ID)
+	r, exists, err := e.readRow(ctx, want.ID)
 	switch {
-	case err != nil || !there:
+	case err != nil || !exists:
 		return cause
 	case r.Name == want.Name && r.Key == *want.InternalKey:
 		return nil

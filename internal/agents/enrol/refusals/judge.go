@@ -73,27 +73,14 @@ type refused struct {
 // Update merges the reports of the nodes that have answered, keyed by node name. A listed machine stays listed
 // even if its node has restarted or is away.
 func (j *Judge) Update(now time.Time, reports map[string]Report) {
-	entries := map[Machine]*Entry{}
-	j.rest, j.enrolments = nil, nil
-	for node, report := range reports {
-		for _, e := range report.validEntries(node) {
-			switch sum := entries[e.Machine]; {
-			case e.IsRest:
-				j.rest = append(j.rest, e)
-			case sum == nil:
-				entries[e.Machine] = &e
-			default:
-				sum.merge(e, sum.Tries+e.Tries)
-			}
-		}
-		j.enrolments = append(j.enrolments, report.Enrolments[:min(len(report.Enrolments), maxEnrolments)]...)
-	}
-
+	entries := j.sumUp(reports)
 	cases := make(map[Machine]*refused, len(entries))
 	for m, e := range entries {
 		cases[m] = &refused{Entry: *e}
 	}
-	kept, elapsed := map[Reason]int{}, now.Sub(j.updated)
+
+	elapsed := now.Sub(j.updated)
+	kept := map[Reason]int{} // counts the machines that stay although no node reports them
 	for m, old := range j.cases {
 		old.Age += elapsed
 		old.Idle += elapsed
@@ -113,7 +100,28 @@ func (j *Judge) Update(now time.Time, reports map[string]Report) {
 		}
 		cases[m] = old
 	}
-	j.cases, j.updated = cases, now
+	j.cases = cases
+	j.updated = now
+}
+
+// sumUp returns each machine's attempts at all nodes. It replaces j.rest and j.enrolments.
+func (j *Judge) sumUp(reports map[string]Report) map[Machine]*Entry {
+	entries := map[Machine]*Entry{}
+	j.rest, j.enrolments = nil, nil
+	for node, report := range reports {
+		for _, e := range report.validEntries(node) {
+			switch sum := entries[e.Machine]; {
+			case e.IsRest:
+				j.rest = append(j.rest, e)
+			case sum == nil:
+				entries[e.Machine] = &e
+			default:
+				sum.merge(e, sum.Tries+e.Tries)
+			}
+		}
+		j.enrolments = append(j.enrolments, report.Enrolments[:min(len(report.Enrolments), maxEnrolments)]...)
+	}
+	return entries
 }
 
 // Reset forgets all machines.
@@ -129,7 +137,9 @@ func (r Report) validEntries(node string) (valid []Entry) {
 			continue
 		}
 		counts[e.Machine.Reason]++
-		e.Machine.Name, e.Detail, e.FormerName = clip(e.Machine.Name), clip(e.Detail), clip(e.FormerName)
+		e.Machine.Name = clip(e.Machine.Name)
+		e.Detail = clip(e.Detail)
+		e.FormerName = clip(e.FormerName)
 		e.Addresses = joinAddresses(e.Addresses, nil)
 		e.Holder = Place{Node: clip(e.Holder.Node), Address: e.Holder.Address.WithZone("")}
 		if e.Holder.Node == "" {
@@ -150,7 +160,8 @@ func (e *Entry) merge(other Entry, tries int) {
 		e.Addresses = joinAddresses(e.Addresses, other.Addresses)
 	}
 	e.FormerName = cmp.Or(e.FormerName, other.FormerName)
-	e.Age, e.Tries = max(e.Age, other.Age), tries
+	e.Age = max(e.Age, other.Age)
+	e.Tries = tries
 	for _, node := range other.nodes {
 		if !slices.Contains(e.nodes, node) {
 			e.nodes = append(e.nodes, node)
@@ -161,7 +172,8 @@ func (e *Entry) merge(other Entry, tries int) {
 
 // Agents returns the agents whose connections Conditions needs.
 func (j *Judge) Agents() []agent.ID {
-	keys, ids := j.Keys.Text(), map[agent.ID]bool{}
+	keys := j.Keys.Text()
+	ids := map[agent.ID]bool{}
 	for m, c := range j.cases {
 		for _, id := range []agent.ID{m.Agent, c.Owner} {
 			if id != 0 && c.isTrying() && nameOf(keys, id) != "" {

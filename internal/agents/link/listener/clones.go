@@ -53,10 +53,12 @@ func (r *rival) isRecent() bool { return r != nil && time.Since(r.last) <= rival
 // link has carried a message since an earlier refusal. Otherwise the link may be the sender's own half-open
 // connection.
 func (l *Listener) inUse(s *sender, number uint64) refusal {
-	a, now := s.agent, time.Now()
+	a := s.agent
+	now := time.Now()
 	a.linkMu.Lock()
 	defer a.linkMu.Unlock()
-	k, last := a.link.Load(), a.stayLast.Load()
+	k := a.link.Load()
+	last := a.stayLast.Load()
 	if k == nil {
 		return keyInUse(a.id, refusals.Place{})
 	}
@@ -64,7 +66,9 @@ func (l *Listener) inUse(s *sender, number uint64) refusal {
 		k.rival = &rival{first: number, holderLast: last, began: now}
 	}
 	k.rival.last = now
-	if last == k.rival.holderLast || !IsOtherMachine(last, k.rival.first, a.lastHeard().Sub(k.rival.began)) {
+	hasSpoken := last != k.rival.holderLast
+	overlap := a.lastHeard().Sub(k.rival.began)
+	if !hasSpoken || !IsOtherMachine(last, k.rival.first, overlap) {
 		return keyInUse(a.id, refusals.Place{})
 	}
 	return keyInUse(a.id, refusals.Place{Address: k.remote.Addr()})

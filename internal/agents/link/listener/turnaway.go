@@ -321,7 +321,8 @@ func (c *conn) sendLast(a *agentState, message []byte) {
 // listener is behind with reading, because a load balancer may answer by closing both halves,
 // which drops the events in its buffers.
 func (c *conn) closeWriteWhenRead() {
-	isBehind := c.throttled.Load() || c.l.admission.isHung.Load() && c.unread() > 0
+	isStuck := c.l.admission.isHung.Load() && c.unread() > 0
+	isBehind := c.throttled.Load() || isStuck
 	if isBehind && !c.hasEnded() {
 		time.AfterFunc(dismissPatience, c.closeWriteWhenRead)
 		return

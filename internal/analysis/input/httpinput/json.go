@@ -24,11 +24,13 @@ type jsonReader struct {
 
 func writeJSON(w *writer, text string) error {
 	r := jsonReader{to: w, text: text, limit: len(text)}
-	for at := skip(text, 0, whiteSpace); at < len(text) && r.err == nil; at = skip(text, at, whiteSpace+"\x00") {
+	at := skip(text, 0, whiteSpace)
+	for at < len(text) && r.err == nil {
 		if at >= r.limit {
 			r.limit = paragraphEnd(text, at)
 		}
-		at = r.value(at)
+		end := r.value(at)
+		at = skip(text, end, whiteSpace+"\x00")
 	}
 	return r.err
 }

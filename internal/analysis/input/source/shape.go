@@ -27,7 +27,8 @@ func GradeOf(e *event.Event, rule *event.Rule) Grade {
 	switch {
 	case e.Reach == event.OwnRule, e.Reach == event.ProductRules && hasFields && !isSuspect:
 		return Understood
-	case rule != nil && rule.Level >= lowestAlert:
+	case rule != nil && rule.Level >= lowestAlert: // it raises an alert, so no login is missed
+		return Unknown
 	case (isSuspect || hasAny(e.Log, refusalWords)) && hasAny(e.Log, loginWords):
 		return MissedLogin
 	}

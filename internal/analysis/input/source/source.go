@@ -130,7 +130,8 @@ func (s Source) IsSeries() bool { return strings.Contains(s.Name, "*") }
 // IsContainer reports whether the source is the log of containers, which may end at any time.
 func (s Source) IsContainer() bool {
 	mayMatch := strings.Contains(s.Name, "containers") || strings.Contains(s.Name, "pods") || s.IsSeries() // spares most of the pattern's cost
-	return s.Kind == File && mayMatch && containerLog.MatchString(s.Name) || strings.HasPrefix(s.Log, event.ContainerLog)
+	isContainerFile := s.Kind == File && mayMatch && containerLog.MatchString(s.Name)
+	return isContainerFile || strings.HasPrefix(s.Log, event.ContainerLog)
 }
 
 func (s Source) isSystemLog() bool {

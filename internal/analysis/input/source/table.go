@@ -62,7 +62,12 @@ type key struct{ agent, location, device, log string }
 
 func keyOf(e *event.Event) key {
 	log := cmp.Or(e.ShippedLog, channelOf(e))
-	return key{agent: e.AgentID, location: e.Location[:min(len(e.Location), maxKey)], device: e.Device(), log: log[:min(len(log), maxKey)]}
+	return key{
+		agent:    e.AgentID,
+		location: e.Location[:min(len(e.Location), maxKey)],
+		device:   e.Device(),
+		log:      log[:min(len(log), maxKey)],
+	}
 }
 
 var keySeed = maphash.MakeSeed()

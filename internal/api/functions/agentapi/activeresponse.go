@@ -112,7 +112,9 @@ func commandText(name string, a commandArgs, node string) (string, error) {
 // arguments, separated by spaces. A program's name needs the argument "custom", in Wazuh
 // releases whose API has it.
 func (x *Changes) oldCommandText(name string, a commandArgs) (string, error) {
-	if strings.HasPrefix(name, "!") && !a.Custom && x.cfg.Reader.cfg.Release.Get().HasCustomCommands() || name == builtInCommand {
+	isProgram := strings.HasPrefix(name, "!")
+	lacksCustom := isProgram && !a.Custom && x.cfg.Reader.cfg.Release.Get().HasCustomCommands()
+	if lacksCustom || name == builtInCommand {
 		return "", errcode.New(errcode.CommandUnknown, nil)
 	}
 	arguments := "- -"

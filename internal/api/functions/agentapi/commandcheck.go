@@ -155,7 +155,8 @@ func (x *Changes) resolveCommand(c *dapi.Call, a commandArgs) (name string, prog
 
 // isProgramName reports whether a name can't escape the agent's directory of active response programs.
 func isProgramName(name string) bool {
-	return fs.ValidPath(name) && name != "." && !strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r == 0x7f || r == '\\' })
+	isForbidden := func(r rune) bool { return r <= ' ' || r == 0x7f || r == '\\' }
+	return fs.ValidPath(name) && name != "." && !strings.ContainsFunc(name, isForbidden)
 }
 
 // commandAdvice names the commands that a user may have meant with an unknown one.
@@ -255,7 +256,8 @@ func (x *Changes) withholdCommand(ctx context.Context, c *dapi.Call, args result
 	lacksTarget := command.checkTarget(a) != nil
 	for _, s := range states {
 		isAbsent := c.User == ResponseUser && s.status != agent.Active // its last node may be gone for good
-		if isAbsent || refusals[s.id] != nil || lacksTarget && !olderThan(s.version, jsonSince) {
+		wouldDrop := lacksTarget && !olderThan(s.version, jsonSince)
+		if isAbsent || refusals[s.id] != nil || wouldDrop {
 			withheld = append(withheld, s.id.String())
 		}
 	}

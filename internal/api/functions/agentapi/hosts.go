@@ -32,8 +32,9 @@ func (a *API) Hosts(ctx context.Context) ([]Host, error) {
 	columns := presence.columns(groupsColumn) +
 		", connection_status <> 'never_connected', date_add, ifnull(os_platform, ''), ifnull(os_uname LIKE 'Linux%', 0), " +
 		"substr(ifnull(version, ''), 1, 40)"
+	s := query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 11}
 	var hosts []Host
-	err := a.cfg.Database.Rows(ctx, query.Statement{SQL: "SELECT " + columns + " FROM agent WHERE id > 0 ORDER BY id", Columns: 11}, func(r Row) error {
+	err := a.cfg.Database.Rows(ctx, s, func(r Row) error {
 		h := Host{
 			ID:           agent.ID(r.Int64(0)),
 			Presence:     presence.read(r),
