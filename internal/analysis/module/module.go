@@ -34,7 +34,7 @@ type Env struct {
 }
 
 // Policies knows whether the stored results of an agent's policies are current, which they may not
-// be after a move (docs/internals/data-move.md#alerts). Call it only after a request to the Database
+// be after a move (see package datamove). Call it only after a request to the Database
 // for the same message, because that waits for the agent's data.
 type Policies interface {
 	// Check reports whether a result is a change, or repeats a result that another node has received. If

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/analysis/spool"
 )
 
-// This file serves the handover of an agent's data to another node (docs/internals/data-move.md).
+// This file serves the handover of an agent's data to another node; see package datamove.
 
 // HasEventsOf reports whether events of an agent wait in the spool, or are being analysed.
 func (s *Service) HasEventsOf(agentID string) bool {

@@ -11,7 +11,12 @@ import (
 )
 
 // This file joins messages into one event, and splits a message into several
-// (docs/internals/spool.md#joined-and-split-messages).
+// (docs/reference/inputs.md#events-in-several-parts).
+//
+// A message that waits for the rest of its event is taken from the spool, but not finished. The commit of the joined
+// event finishes all its messages, so a restart joins them again without further state. When the wait is over, the
+// worker puts the last message back into the queue, and analyses the joined text in its place. The wait doesn't end
+// while the sender has earlier events in the queue.
 
 // joining holds a worker's messages that wait for the rest of their event. They stay unfinished in
 // the spool, so a restart finds them again.

@@ -5,8 +5,16 @@ import (
 	"time"
 )
 
-// This file shares a worker's time with the events that it has set aside, because their searches
-// take long (docs/internals/spool.md#slow-events).
+// This file shares a worker's time with the events that it has set aside because their searches take long. So a
+// slow pattern delays only its own sender (docs/reference/patterns.md#slow-events).
+//
+// A worker runs each batch in a coroutine, which pauses within a search once one event has used a pcre.Slice of work.
+// The worker then holds that sender's queue, puts the rest of the batch back, and starts another coroutine. Only one
+// coroutine runs at a time, so they share the worker's memory without locks. Slow events get as much time as the last
+// batch took, and all idle time.
+//
+// A paused event holds no lock, and stays first in its sender's queue. So it counts in the backlog, and a stop or a
+// crash finds it unfinished. pause.go in package engine says why it has no part in any count.
 
 const (
 	// maxSlow bounds the slow events of a worker. At the bound, it takes no new events.

@@ -10,9 +10,19 @@ import (
 	"testudo/internal/analysis/spool"
 )
 
-// This file spreads a batch over a team, in three steps. All members prepare events. The batch's
-// worker then judges them in their order, which is the only step that depends on earlier events.
-// Finally, all members render them.
+// This file spreads a batch over a team, in three steps:
+//
+//  1. All members prepare events: they run the decoders and Sigma rules, and walk through the XML rules.
+//  2. The batch's worker judges the events in their order, which is the only step that depends on earlier events:
+//     counts, scenarios, correlations, ignore, if_fts, check_diff and accumulate. It repeats each walk that has met a
+//     condition about earlier events.
+//  3. All members render alerts and archives. Their parts go to the alert writer in order.
+//
+// So the alerts and their order are the same as with a single worker. With Wazuh's ruleset and usual log lines, a
+// quarter of the work stays on the batch's worker, so one sender can use about four processors.
+//
+// The batch's worker analyses some events alone: joined, split and slow events, modules' reports other than Windows
+// events, and the events from before the last start. It also renders those with a Sigma match or an active response.
 
 // job is an event on its way through these steps.
 type job struct {

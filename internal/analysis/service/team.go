@@ -5,7 +5,12 @@ import (
 	"time"
 )
 
-// This file lets idle workers help a worker that is behind (docs/internals/spool.md#busy-senders).
+// This file lets idle workers help a worker that is behind; spread.go has the steps.
+//
+// A syslog relay, an HTTP sender or an agent can carry the logs of many hosts. Rules count across these hosts, so
+// their results depend on the order of all the sender's events. A sender therefore keeps one queue, one share of the
+// spool and one worker, whatever host names it sends. If it has another batch waiting, its worker borrows the idle
+// workers. A helper's own events wait for one step at most.
 
 // A helper must get at least minShare of work, which takes several times as long as waking it. An
 // event counts as its size plus eventWork.

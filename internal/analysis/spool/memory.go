@@ -15,7 +15,8 @@ import (
 
 // The file memory.N holds what the rules remember: memoryMagic, a frame with a snapshot, and
 // a frame for each commit that has changed the memory. A frame is a checksum (8), a length
-// (8) and the data. Each snapshot starts a file with the next N.
+// (8) and the data. Each snapshot starts a file with the next N. The node writes one at its start, and when the
+// file has grown too much. The analysis pauses for that, for about a second if the memory is full.
 const (
 	memoryPrefix = "memory."
 	memoryMagic  = "memory\x00v4"

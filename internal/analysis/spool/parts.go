@@ -6,7 +6,11 @@ import (
 	"time"
 )
 
-// This file serves messages that aren't one event each (docs/internals/spool.md#joined-and-split-messages).
+// This file serves messages that aren't one event each.
+//
+// The records of an array may be committed in several batches. Before a record's commit, the worker stores a marker
+// with the next record's index. The commit finishes the record's own marker, so after a crash the lowest remaining
+// index is the first record to analyse. The last record's commit finishes the message.
 
 // partKey is the key of an answer that marks a part of its message as unfinished. The value is the
 // part's index.

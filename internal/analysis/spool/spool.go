@@ -1,10 +1,3 @@
-// Package spool keeps events on disk from the moment a node has read them until their alerts
-// are written (docs/internals/spool.md).
-//
-// Events are copied into memory-mapped segment files, so storing one costs no system call
-// and survives the end of the process. Each sender has its own queue, and workers take turns
-// among the queues. [Spool.Commit] finishes events and records their output in one atomic
-// step, so neither a crash nor a power failure loses or repeats any output.
 package spool
 
 import (

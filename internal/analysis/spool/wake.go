@@ -8,7 +8,11 @@ import (
 )
 
 // This file decides when the workers wake up. A wake-up and the commit that follows it cost as
-// much as the analysis of dozens of events, so a busy node lets events gather.
+// much as the analysis of dozens of events, so a busy node lets events gather. A quiet node analyses an event at
+// once, and no worker waits while a sender waits for room.
+//
+// Gathering more saves little: at 200 events a second, waking once in 50 ms saves a tenth of the CPU time. Letting
+// events gather in their sockets saves nothing, and a crash would lose them.
 
 const (
 	// The workers are woken at most once per wakeInterval on average, and an event waits at most that

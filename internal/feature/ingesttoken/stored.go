@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Tokens holds the tokens, by hash (docs/internals/ingest-tokens.md).
+// Tokens holds the tokens, by hash (docs/internals/formats-inputs.md#senders-tokens).
 var Tokens = &ledger.Declaration{
 	Name:      tableName,
 	Holds:     "the senders' tokens for the HTTP input",
@@ -29,7 +29,7 @@ var Tokens = &ledger.Declaration{
 const tableName = "senders"
 
 // tableUnusable means that the node can't read or write its copy of the senders' tokens
-// (docs/reference/http-input.md#tokens).
+// (docs/reference/inputs.md#tokens-of-senders).
 var tableUnusable = status.Declaration{
 	Name:     "senders-unusable",
 	Severity: status.Warning,

@@ -1,7 +1,3 @@
-// Package ingesttoken keeps the tokens of the HTTP input on all nodes (docs/internals/ingest-tokens.md).
-//
-// A token is added once and removed once, and a removed token stays on record. So any two copies of
-// the table can be merged, and no restore or change of master undoes a removal that one copy knows.
 package ingesttoken
 
 import (

@@ -1,8 +1,3 @@
-// Package refusalwatch raises the findings about refused machines for the whole cluster, and keeps two
-// machines with one key from staying at two nodes (docs/internals/refusals.md).
-//
-// The master asks all nodes in rounds. A new connection also asks for the holder of its key, unless
-// many agents connect at once.
 package refusalwatch
 
 import (

@@ -1,6 +1,6 @@
 // Package sourcewatch joins the nodes' tables of sources on the master. It lists them, names the
 // sources that are hardly understood, and raises an alert when a steady source falls silent
-// (docs/reference/sources.md).
+// (docs/reference/inputs.md#sources-of-logs).
 package sourcewatch
 
 import (

@@ -20,7 +20,15 @@ import (
 	"testudo/internal/platform/unixsock"
 )
 
-// This file passes the node's sockets to its successor (docs/internals/handover.md).
+// This file passes the node's sockets to its successor; see package handover. The cause of the stop decides which
+// sockets stay open, and who holds them:
+//
+//   - a restart within the process: ports and connections, held by the process;
+//   - a signal while var/run/handover is served: ports and connections, held by "testudo restart";
+//   - a signal while "systemctl list-jobs" shows a restart of the service: ports and connections, held by systemd's
+//     file descriptor store;
+//   - a signal under systemd, if systemctl fails: only the ports, held by that store;
+//   - any other signal, a failure or a crash: nothing.
 
 // surveyTimeout limits the question whether other nodes take agents.
 const surveyTimeout = 2 * time.Second

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file packs all kept sockets into one descriptor (docs/internals/handover.md#the-parcel).
+// This file packs all kept sockets into one descriptor
+// (docs/internals/formats-inputs.md#the-parcel-of-sockets).
 
 const (
 	// MaxConns is how many connections a server may keep. With Linux's default buffer size, a parcel

@@ -1,5 +1,3 @@
-// Package handover keeps ports and connections open while their server restarts, in the same
-// process or in a new one (docs/internals/handover.md).
 package handover
 
 import (

@@ -8,7 +8,7 @@ import (
 )
 
 // A node can start a synchronisation by answering a check that the agent hasn't sent
-// (docs/internals/data-move.md#asking-the-agent). It doesn't know the agent's keys, so it names a range
+// (see ask.go in package datamove). It doesn't know the agent's keys, so it names a range
 // around all of them. The agent accepts any id that isn't above that of its own last check.
 const (
 	lowestKey  = "\x01"

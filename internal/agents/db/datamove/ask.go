@@ -10,8 +10,19 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// This file asks agents for the parts that no node had, and decides when those are complete
-// (docs/internals/data-move.md#asking-the-agent).
+// This file asks agents for the parts that no node had, and decides when these parts are complete.
+//
+// By default, an agent compares its inventory every hour and its files every five minutes, and scans policies and
+// rootkits every 12 hours. A new connection starts none of these. So a node asks up to 200 agents a second:
+//
+//   - For inventory, files and registry, it sends "COMPONENT dbsync checksum_fail" after 1 s, for a range around all
+//     keys. The agent replies with the checksums of both halves, and the usual synchronisation goes on from there
+//     (docs/internals/agent-tables.md#synchronisation). It doesn't reply before its own first synchronisation, or if it
+//     has fewer than two rows.
+//   - If the module answers only the questions about other parts, the node sends "no_data" for that range. The agent
+//     replies with its one row, or not at all. No reply confirms an empty table, but deletes no rows.
+//   - For policies, see policies.go.
+//   - It can't ask for rootcheck and CIS-CAT, because only a new scan reports them.
 
 const (
 	askPause     = 500 * time.Millisecond

@@ -1,10 +1,3 @@
-// Package datamove keeps an agent's data right when the agent moves between nodes
-// (docs/internals/data-move.md).
-//
-// An agent numbers its messages, whichever node they go to. A gap at the start of a connection
-// shows that this node may have missed reports, so all parts of the agent's data are stale. The
-// node then takes the data over from the node of the previous stay, and asks the agent for the parts
-// that are still stale. Answers name an agent until its data is current.
 package datamove
 
 import (

@@ -11,8 +11,13 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// This file recovers policy results, and tells the decoder which results deserve an alert
-// (docs/internals/data-move.md#alerts). Its exported methods implement module.Policies.
+// This file recovers policy results, and tells the decoder which results deserve an alert, by the rules in the
+// package's comment. Its exported methods implement module.Policies.
+//
+// For a stored policy, the node sends "sca-dump:ID:1". The agent replies with all results and the summary within about
+// ten seconds. If no policy is stored, the node sends "sca-dump:ID:0" for the last maxPolicies that any agent has
+// reported here. The agent sends the results of the policies that it has within five minutes, and the part stays stale
+// until the agent's next scan lists its policies.
 
 const (
 	// dumpDelay lets the changes that the agent has buffered arrive before the dump is asked for.

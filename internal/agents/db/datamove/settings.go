@@ -9,7 +9,9 @@ import (
 	"testudo/internal/agents/db/agenttable"
 )
 
-// This file asks agents which parts they don't collect (docs/internals/data-move.md#disabled-modules).
+// This file asks agents which parts they don't collect, with "getconfig". A part is disabled if its module or
+// table is switched off or missing, or if its daemon doesn't run startTime after the connection. Answers don't name the
+// agent as a gap for a disabled part, and the remaining rows keep their old age.
 
 const (
 	parallelSurveys = 32

@@ -20,7 +20,7 @@ import (
 // are shared, so that an alert stays open when the master changes.
 var (
 	// turnedAway means that machines are refused again and again for this reason
-	// (docs/reference/refused-machines.md).
+	// (docs/reference/agents.md#refused-machines).
 	turnedAway = status.Declaration{
 		Name:     "agents-turned-away:",
 		Subject:  "REASON",
@@ -29,7 +29,7 @@ var (
 		Shared:   true,
 	}
 	// keyRefused means that machines with an unknown id or a wrong key are refused again and again
-	// (docs/reference/refused-machines.md).
+	// (docs/reference/agents.md#refused-machines).
 	keyRefused = status.Declaration{
 		Name:     "agents-refused",
 		Severity: status.Warning,
@@ -37,7 +37,7 @@ var (
 		Shared:   true,
 	}
 	// keyShared means that a second machine tries to connect with the key of a connected agent
-	// (docs/reference/refused-machines.md#two-machines-with-one-key).
+	// (docs/reference/agents.md#two-machines-with-one-key).
 	keyShared = status.Declaration{
 		Name:     "agents-share-key",
 		Severity: status.Warning,
@@ -53,7 +53,7 @@ var (
 		Shared:   true,
 	}
 	// crowdRefused means that requests under many names, ids or addresses are refused, none of them
-	// often (docs/reference/refused-machines.md#strangers).
+	// often (docs/reference/agents.md#strangers).
 	crowdRefused = status.Declaration{
 		Name:     "strangers-refused",
 		Severity: status.Warning,

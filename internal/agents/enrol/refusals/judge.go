@@ -17,7 +17,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// The thresholds follow from how agents retry (docs/reference/refused-machines.md#when-a-machine-is-listed).
+// The thresholds follow from how agents retry (docs/reference/agents.md#when-a-machine-is-listed).
 const (
 	// A machine is listed after manyTries, or after fewTries that span more than longSpan. A removed
 	// agent is refused up to six times within 45 s before it enrols again.

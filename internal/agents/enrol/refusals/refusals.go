@@ -1,9 +1,3 @@
-// Package refusals finds the machines that the enrolment port or the agents' port turns away again
-// and again (docs/reference/refused-machines.md). Each node counts its refusals in a Table. A Judge
-// adds up the tables of all nodes, and words the health conditions.
-//
-// Nothing is stored, because a refused machine keeps trying. Nodes exchange durations instead of
-// timestamps, so a wrong clock does no harm.
 package refusals
 
 import (

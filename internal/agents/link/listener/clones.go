@@ -12,7 +12,7 @@ import (
 )
 
 // This file distinguishes two machines with one key from an agent that reconnects
-// (docs/internals/refusals.md#clones).
+// (see package refusalwatch).
 
 const (
 	// lateTime is how long an agent's old connection may deliver messages after the agent has left it.

@@ -11,8 +11,14 @@ import (
 	"testudo/internal/platform/handover"
 )
 
-// This file carries connections over a restart, so that their agents don't notice it
-// (docs/internals/handover.md#connections).
+// This file carries connections over a restart, so that their agents don't notice it; see package handover.
+//
+// An open port isn't enough. While an agent waits for the answer to its start-up message, its log collector sleeps in
+// steps of 5 s. The collector reads logs every 2 s, so one step can overflow its queue of 1,024 lines.
+//
+// So the listener stops reading, leaves the unread data in each socket, and saves a connState with it. The next
+// listener handles the saved start-up message or keep-alive again, which checks the key and restores the agent's state.
+// If a connection has unsent data, or has been silent for a minute, the listener asks its agent to reconnect instead.
 
 // maxGreeting bounds conn.greeting. A keep-alive is longer only with very many labels.
 const maxGreeting = 4 << 10

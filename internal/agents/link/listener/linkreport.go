@@ -8,7 +8,7 @@ import (
 )
 
 // This file reports the agents' links to the cluster, which compares them to find one key at two nodes
-// (docs/internals/refusals.md#clones).
+// (see package refusalwatch).
 
 // maxRecent is the size of Listener.recent.
 const maxRecent = 1024

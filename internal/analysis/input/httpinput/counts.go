@@ -31,7 +31,7 @@ var (
 )
 
 // batchRefused means that in the last ten minutes the HTTP input refused a sender's batch as invalid
-// or too large; shippers drop such a batch (docs/reference/http-input.md#answers).
+// or too large; shippers drop such a batch (docs/reference/inputs.md#answers).
 var batchRefused = status.Declaration{
 	Name:     "sender-batch-refused",
 	Severity: status.Warning,

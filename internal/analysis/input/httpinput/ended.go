@@ -14,9 +14,13 @@ import (
 
 // This file reports the senders that keep trying with an ended token, which is a removed or an
 // unknown token.
+//
+// A guess is sent once, so it raises nothing. A stranger who repeats one well-formed token raises only tokenUnknown.
+// A stranger with maxNamed addresses can take all named places, and one who keeps repeating maxRefusedClients tokens
+// can keep a new unknown sender out.
 
 // tokenRemoved means that a sender keeps trying with a token that was removed; shippers drop the
-// refused logs (docs/reference/http-input.md#ended-tokens).
+// refused logs (docs/reference/inputs.md#ended-tokens).
 var tokenRemoved = status.Declaration{
 	Name:     "sender-token-removed",
 	Severity: status.Warning,
@@ -24,7 +28,7 @@ var tokenRemoved = status.Declaration{
 }
 
 // tokenUnknown means that a sender keeps trying with a token of which the cluster has no record, as
-// after a restore; shippers drop the refused logs (docs/reference/http-input.md#ended-tokens).
+// after a restore; shippers drop the refused logs (docs/reference/inputs.md#ended-tokens).
 var tokenUnknown = status.Declaration{
 	Name:     "sender-token-unknown",
 	Severity: status.Warning,

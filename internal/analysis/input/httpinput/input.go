@@ -1,5 +1,5 @@
 // Package httpinput takes batches of logs over HTTP, and acknowledges each once it is on disk
-// (docs/reference/http-input.md).
+// (docs/reference/inputs.md#the-http-input).
 //
 // A batch is parsed twice: first to check and measure it, and then to store it. So a refusal stores
 // nothing, and a request needs little more memory than its body.

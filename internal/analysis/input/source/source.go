@@ -1,5 +1,5 @@
 // Package source counts a node's log lines by their source: a syslog device, an HTTP sender, a file,
-// a channel or a module (docs/reference/sources.md). It also defines the list of a cluster's sources,
+// a channel or a module (docs/reference/inputs.md#sources-of-logs). It also defines the list of a cluster's sources,
 // which package sourcewatch builds.
 package source
 

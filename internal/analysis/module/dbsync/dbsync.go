@@ -2,7 +2,9 @@
 // with the agent (docs/reference/modules.md).
 //
 // The agent sends the checksum of a range of rows. If the database holds something
-// else, the manager says so, and the agent splits the range or sends its rows.
+// else, the manager says so, and the agent halves the range, down to single rows, which it sends.
+// If the database has no rows in the range, the agent sends them all. If it lacks the table, the
+// manager doesn't reply.
 package dbsync
 
 import (

@@ -11,7 +11,7 @@ import (
 )
 
 // This file lets an event pause within a search, while other events are counted and snapshots are
-// taken (docs/internals/spool.md#slow-events). A paused event has no part in any count: all its
+// taken (see slow.go in package service). A paused event has no part in any count: all its
 // searches come before it is remembered, and Suspend undoes its counting so far. The walk through
 // the rules is then repeated, with the answers that it has got.
 
