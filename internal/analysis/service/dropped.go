@@ -39,7 +39,7 @@ var (
 	dropUndecoded = droppedinput.Reason{Name: "undecoded ", Subject: "MODULE"}
 	// dropTooShort means that an event is lost, because it is too short to have a location and a text.
 	dropTooShort = droppedinput.Reason{Name: "event too short"}
-	// dropMalformed means that an event in the analysis is lost, because it isn't in the format of events.
+	// dropMalformed means that an event is lost, because it isn't in the format of events.
 	dropMalformed = droppedinput.Reason{Name: "malformed event"}
 	// dropCrash means that an event was skipped, because the node has crashed repeatedly while it analysed the event
 	// (docs/reference/spool.md#after-a-stop-or-a-failure).

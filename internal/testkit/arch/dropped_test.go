@@ -36,7 +36,8 @@ func TestDocs_DroppedInputs(t *testing.T) {
 	var table strings.Builder
 	table.WriteString("| Reason | Meaning |\n|---|---|\n")
 	for _, name := range slices.SortedFunc(maps.Keys(byName), ignoringCase) {
-		fmt.Fprintf(&table, "| `%s` | %s |\n", name, strings.Join(byName[name], ". Or "))
+		meanings := slices.Compact(byName[name])
+		fmt.Fprintf(&table, "| `%s` | %s |\n", name, strings.Join(meanings, ". Or "))
 	}
 	docpage.Check(t, root+"/docs/reference/dropped-inputs.md", "reasons", table.String())
 }

@@ -29,9 +29,9 @@ var (
 	// dropStopping means that agents' events are lost, because the node stopped while the analysis was behind. A
 	// connection's backlog counts once.
 	dropStopping = droppedinput.Reason{Name: "node stopping"}
-	// dropZeroByte means that an agent's event was cut at a zero byte.
+	// dropZeroByte means that an event was cut at a zero byte, as happens to logs in UTF-16.
 	dropZeroByte = droppedinput.Reason{Name: "zero byte"}
-	// dropMalformedEvent means that an agent's event is lost, because it isn't in the format of events.
+	// dropMalformedEvent means that an event is lost, because it isn't in the format of events.
 	dropMalformedEvent = droppedinput.Reason{Name: "malformed event"}
 	// DropOutdated means that a control message from an agent's previous connection was ignored. That is normal when
 	// an agent reconnects.
