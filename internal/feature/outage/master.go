@@ -277,7 +277,8 @@ func (m *Master) announce(ctx context.Context) error {
 		if done == nil {
 			break
 		}
-		if err := m.confirmTerm(ctx); err != nil {
+		// A deposed master, as after a pause, couldn't record the alert, so its successor would repeat it.
+		if err := m.store.Confirm(ctx); err != nil {
 			return err
 		}
 		if err := m.cfg.Submit(ctx, e.Message()); err != nil {
@@ -286,15 +287,6 @@ func (m *Master) announce(ctx context.Context) error {
 		m.mu.Lock()
 		done()
 		m.mu.Unlock()
-	}
-	return nil
-}
-
-// confirmTerm fails if this node is no longer the master, as after a pause. It couldn't record an alert,
-// so its successor would repeat it.
-func (m *Master) confirmTerm(ctx context.Context) error {
-	if lease := m.cfg.Tables.Lease(); lease != nil {
-		return lease.Commit(ctx)
 	}
 	return nil
 }

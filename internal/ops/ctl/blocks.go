@@ -10,16 +10,16 @@ import (
 
 // Block blocks an address on agents. It returns before they have answered.
 func (c *Client) Block(ctx context.Context, r block.Request) (*block.Block, error) {
-	args := Args{"ip": r.IP, "group": r.Group, "duration": r.Duration, "reason": r.Reason}
+	sshClient, _, _ := strings.Cut(os.Getenv("SSH_CONNECTION"), " ")
+	args := Args{
+		"ip": r.IP, "group": r.Group, "duration": r.Duration, "reason": r.Reason,
+		"author": Implied{Account()}, "client": Implied{sshClient}, // the HTTP API knows its user, and the user's address
+	}
 	if len(r.Agents) > 0 {
 		args["agents"] = r.Agents
 	}
 	if r.All {
 		args["all"] = true
-	}
-	if !c.IsRemote() { // the HTTP API knows its user, and the user's address
-		args["author"] = Account()
-		args["client"], _, _ = strings.Cut(os.Getenv("SSH_CONNECTION"), " ")
 	}
 	return Data[block.Block](c.Call(ctx, "addBlock", withoutEmpty(args)))
 }
@@ -36,9 +36,6 @@ func (c *Client) BlockByID(ctx context.Context, id string) (*block.Block, error)
 
 // LiftBlock ends a block. It returns before the agents have answered.
 func (c *Client) LiftBlock(ctx context.Context, id string) (*block.Block, error) {
-	args := Args{"block_id": id}
-	if !c.IsRemote() {
-		args["author"] = Account()
-	}
+	args := Args{"block_id": id, "author": Implied{Account()}}
 	return Data[block.Block](c.Call(ctx, "liftBlock", args))
 }

@@ -34,10 +34,7 @@ func (c *Client) AcceptedKinds(ctx context.Context) (*[]coverage.Acceptance, err
 
 // AcceptKind accepts that the agents of a group lack a kind of events.
 func (c *Client) AcceptKind(ctx context.Context, group string, kind eventtype.Kind, reason string) (*coverage.Acceptance, error) {
-	args := Args{"group": group, "kind": string(kind), "reason": reason}
-	if !c.IsRemote() { // the HTTP API knows its user
-		args["author"] = Account()
-	}
+	args := Args{"group": group, "kind": string(kind), "reason": reason, "author": Implied{Account()}}
 	return Data[coverage.Acceptance](c.Call(ctx, "acceptKind", args))
 }
 

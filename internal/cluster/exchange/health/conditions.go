@@ -104,8 +104,7 @@ func (w *Worker) conditions(_ context.Context, payload []byte) ([]byte, error) {
 func (m *Master) addWorkersConditions(ctx context.Context, reports []Report, asker string, requests map[string]conditionsRequest) {
 	wanted := map[string]*Report{}
 	for i, r := range reports {
-		isConnected := r.State == Well || r.State == Behind
-		if isConnected && r.Node != m.name && r.Node != asker {
+		if r.isConnected() && r.Node != m.name && r.Node != asker {
 			wanted[r.Node] = &reports[i]
 		}
 	}

@@ -14,9 +14,8 @@ type elsewhere struct {
 func (m *Master) noteTakers(reports []Report) {
 	var names []string
 	for _, r := range reports {
-		isConnected := r.State == Well || r.State == Behind
 		isLost := r.Silent && !r.Busy
-		if r.Node != m.name && isConnected && !isLost && !r.refusesAgents {
+		if r.Node != m.name && r.isConnected() && !isLost && !r.refusesAgents {
 			names = append(names, r.Node)
 		}
 	}

@@ -211,6 +211,9 @@ func (r *Report) remarkOnStuck(components []string) {
 	r.Remark = strings.TrimSpace(r.Remark + " " + text)
 }
 
+// isConnected reports whether r is about the master, or about a worker that is connected to it.
+func (r Report) isConnected() bool { return r.State == Well || r.State == Behind }
+
 // sorted returns r with its findings sorted stably, the most severe first.
 func (r Report) sorted() Report {
 	slices.SortStableFunc(r.Findings, func(a, b Finding) int { return cmp.Compare(b.Severity, a.Severity) })

@@ -25,7 +25,7 @@ func (m *Master) Round(ctx context.Context) Assessment {
 
 	m.unfit = nil
 	for _, r := range reports {
-		if !r.Checked && (r.State == Well || r.State == Behind) {
+		if !r.Checked && r.isConnected() {
 			m.unfit = append(m.unfit, r.Node)
 		}
 	}
@@ -56,8 +56,8 @@ func (m *Master) assignDuties(reports []Report) map[string]conditionsRequest {
 
 	for _, r := range reports {
 		requests[r.Node] = conditionsRequest{Rank: new(next), Mute: mute, Elsewhere: m.elsewhereFor(r.Node, takesAgents)}
-		isConnected := r.Node != m.name && (r.State == Well || r.State == Behind)
-		if !isConnected || slices.Contains(m.unfit, r.Node) {
+		isConnectedWorker := r.Node != m.name && r.isConnected()
+		if !isConnectedWorker || slices.Contains(m.unfit, r.Node) {
 			continue
 		}
 		if mute != nil && mute.Reporter == "" {
