@@ -138,15 +138,16 @@ func fullDisk(t *testing.T, f *localcluster.Cluster, dir string, ownLog, states 
 // on the given node. It returns a zero row if there is none.
 func failedRow(t *testing.T, at *localcluster.Node, node, file string) filestate.Row {
 	t.Helper()
-	rows, err := filestate.Query(t.Context(), filepath.Join(at.Home, "queue/db/cluster.db"),
-		filestate.Filter{Node: node, State: filestate.Failed, FilePrefix: file})
+	var found filestate.Row
+	failed := filestate.Filter{Node: node, State: filestate.Failed, FilePrefix: file}
+	err := filestate.Walk(t.Context(), filepath.Join(at.Home, "queue/db/cluster.db"), failed, func(r filestate.Row) error {
+		if r.File == file {
+			found = r
+		}
+		return nil
+	})
 	if err != nil {
 		return filestate.Row{Reason: err.Error()}
 	}
-	for _, r := range rows {
-		if r.File == file {
-			return r
-		}
-	}
-	return filestate.Row{}
+	return found
 }

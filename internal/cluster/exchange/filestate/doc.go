@@ -7,6 +7,6 @@
 // aside, and the next snapshots fill a new one. Callers never wait for the disk: one
 // goroutine writes, and a node's newer snapshot replaces an unwritten older one.
 //
-// Other processes may read concurrently with [Query], [Walk], [Counts] and [Nodes].
+// Other processes may read concurrently with [Walk], [Counts] and [Nodes].
 // Their only write is [AcceptShrink].
 package filestate

@@ -17,21 +17,11 @@ type Filter struct {
 	Limit      int    // maximum number of rows; 0 means no limit
 }
 
-// Query returns the rows that match f from the database at path, sorted by node and
-// file. Another process may be writing the database. A missing database is
-// fs.ErrNotExist. Use Walk for large results.
-func Query(ctx context.Context, path string, f Filter) ([]Row, error) {
-	var rows []Row
-	err := Walk(ctx, path, f, func(r Row) error {
-		rows = append(rows, r)
-		return nil
-	})
-	return rows, err
-}
-
-// Walk calls each for the rows that Query would return, reading them page by page. It
-// stops at the first error from each and returns it. If the database changes meanwhile,
-// each row appears at most once, in its old or new state.
+// Walk calls each for the rows that match f in the database at path, sorted by node and file. It
+// stops at the first error from each and returns it. A missing database is fs.ErrNotExist.
+//
+// Another process may be writing the database. Walk reads page by page, so each row then appears at
+// most once, in its old or new state.
 func Walk(ctx context.Context, path string, f Filter, each func(Row) error) error {
 	return withDatabase(ctx, path, func(db *sqlitedb.DB) error {
 		var nodes []string

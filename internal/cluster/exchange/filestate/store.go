@@ -54,7 +54,7 @@ var ErrClosed = errors.New("file state store is closed")
 type Store struct {
 	path  string
 	log   *slog.Logger
-	limit int
+	limit int // of nodes; beyond it, a new node replaces the one that has been disconnected the longest
 	seed  maphash.Seed
 
 	pageRows int           // set to the constant pageRows; tests change it
@@ -97,10 +97,6 @@ type update struct {
 
 // Option configures a Store in Open.
 type Option func(*Store)
-
-// WithNodeLimit sets the maximum number of nodes; the default is 4096. At the limit, a
-// new node replaces the one that has been disconnected the longest.
-func WithNodeLimit(n int) Option { return func(s *Store) { s.limit = n } }
 
 // WithHealth sets the health board. The Store raises a condition there if the database
 // file has vanished and can't be rebuilt.
