@@ -137,7 +137,9 @@ func (db *database) useExternal(b *base) {
 	db.onClose(client.Close)
 	external := wdb.NewExternal(client, b.taskLog("Database"))
 	db.queries = wdb.NewRemote(client, b.taskLog("Database"), b.metrics)
-	db.agents, db.rows, db.nodeOf = external, enroldb.External(external, b.home, b.taskLog("Database")), external.EachNode
+	db.agents = external
+	db.rows = enroldb.External(external, b.home, b.taskLog("Database"))
+	db.nodeOf = external.EachNode
 	db.read = agentapi.Config{Database: agentapi.External{Foreign: external}, Tasks: external.Tasks()}
 	db.change = agentapi.ChangeConfig{Groups: external, States: external}
 	db.infoSource, db.infoSink, db.groupSource, db.groupSink = external, external, external, external
@@ -151,7 +153,9 @@ func (db *database) useExternal(b *base) {
 
 func (db *database) useEmbedded(b *base) {
 	store := db.store
-	db.agents, db.rows, db.nodeOf = store, enroldb.Embedded(store, db.inventory, b.home, b.taskLog("Database")), store.EachNode
+	db.agents = store
+	db.nodeOf = store.EachNode
+	db.rows = enroldb.Embedded(store, db.inventory, b.home, b.taskLog("Database"))
 	db.rows = forgettingRows{db.rows, db, b.taskLog("Database")}
 	db.read = agentapi.Config{Database: agentapi.Embedded{Store: store}, Tasks: db.tasks}
 	db.change = agentapi.ChangeConfig{Groups: store, States: store}

@@ -107,7 +107,8 @@ func (s *roleRunner) masterDaemons(_ context.Context, r *role) (p rolePart, _ er
 	}
 	if m.registrar != nil {
 		c.IsOff = func(daemon string) bool { return daemon == authd && !s.current().Enrols() }
-		c.Embedded[authd], c.Features = m.registrar.AnswerWorker, []string{session.FeatureEnrol, session.FeatureOrder}
+		c.Embedded[authd] = m.registrar.AnswerWorker
+		c.Features = []string{session.FeatureEnrol, session.FeatureOrder}
 	}
 	if s.plan.AcceptsAgents() {
 		c.Embedded[remoted] = func(ctx context.Context, _ string, message []byte) []byte { return s.askListener(ctx, message) }

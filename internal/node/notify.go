@@ -165,7 +165,8 @@ func Destinations(cfg *config.Config, home confine.Dir) ([]forward.Destination, 
 		return nil, err
 	}
 	b := newBase(Options{Config: cfg, Log: slog.New(slog.DiscardHandler)})
-	b.home, b.releases = home, releases{presented: wazuhversion.NewCurrent(choice.Presented), stored: wazuhversion.NewCurrent(choice.Stored())}
+	b.home = home
+	b.releases = releases{presented: wazuhversion.NewCurrent(choice.Presented), stored: wazuhversion.NewCurrent(choice.Stored())}
 	all, _, err := allDestinations(b, cfg, nil)
 	return all, err
 }

@@ -53,8 +53,9 @@ func (s *roleRunner) masterVersion(ctx context.Context, r *role) (none rolePart,
 	}
 	record, _ := lease.Get(ledger.Cluster, versionKey)
 	last, err := wazuhversion.Parse(string(record.Value))
-	if err != nil && ledger.IsImported(lease, ledger.Keys) && s.releases.chooser.Choice().Source == wazuhversion.FromNewHome {
-		last, err = wazuhversion.Baseline, nil // this home is new but the cluster isn't, so the missing record means Baseline
+	isNewHomeInOldCluster := ledger.IsImported(lease, ledger.Keys) && s.releases.chooser.Choice().Source == wazuhversion.FromNewHome
+	if err != nil && isNewHomeInOldCluster {
+		last, err = wazuhversion.Baseline, nil // the missing record means Baseline
 	}
 	switch own := s.releases.presented.Get(); {
 	case err == nil && s.releases.chooser.IsAuto():

@@ -166,7 +166,8 @@ func (s *roleRunner) localCommands(w *workerRole, handlers operator.Handlers) lo
 func (s *roleRunner) nameMaster(w *workerRole) operator.Handler {
 	return func(ctx context.Context, _ []byte) ([]byte, error) {
 		master, _ := s.election.standbyOf()
-		if master = cmp.Or(master, w.identities.MasterName()); master == "" { // a worker with the shared key has to ask
+		master = cmp.Or(master, w.identities.MasterName())
+		if master == "" { // a worker with the shared key has to ask
 			if found, _, _ := w.nodes.Nodes(ctx, nodeinfo.NodeFilter{Type: "master"}); len(found) > 0 {
 				master = logging.Quote(found[0].Name)
 			}

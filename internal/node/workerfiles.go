@@ -77,7 +77,11 @@ func (s *roleRunner) reloadIfRuleset(w *workerRole, changed manifest.Difference)
 	inRuleset := func(e manifest.Entry) bool {
 		return slices.ContainsFunc(rulesetDirs, func(dir string) bool { return strings.HasPrefix(e.Path, dir) })
 	}
-	if !s.plan.Embeds(config.AnalysisService) && slices.ContainsFunc(slices.Concat(changed.Missing, changed.Shared, changed.Extra), inRuleset) {
+	if s.plan.Embeds(config.AnalysisService) {
+		return
+	}
+	entries := slices.Concat(changed.Missing, changed.Shared, changed.Extra)
+	if slices.ContainsFunc(entries, inRuleset) {
 		_ = s.askReload(w) // ignore the error: a daemon too old to reload reads the files at its next start
 	}
 }

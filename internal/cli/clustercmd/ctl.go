@@ -75,7 +75,7 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 		nodes = ctl.WithLoads(ctl.WithReports(connected, reports), loads)
 		if len(c.Names) == 0 {
 			warnOfLost(e, reports)
-			e.WarnOfGaps("a node's settings are unknown", slices.DeleteFunc(states.Missing, isPlain))
+			e.WarnOfGaps("a node's settings are unknown", slices.DeleteFunc(states.Missing, needsNoWarning))
 		}
 		return nil
 	})
@@ -91,9 +91,11 @@ func (c *ctlNodesCmd) Run(e *command.Env) error {
 	return e.Print(ctl.NodesTable(ctl.WithStates(nodes, states), e.Width()))
 }
 
-// isPlain reports whether a gap needs no warning in the list of nodes: warnOfLost names the absent
+// needsNoWarning reports whether the list of nodes may leave a gap out: warnOfLost names the absent
 // nodes, and a Wazuh node never reports its settings.
-func isPlain(gap fanout.Gap) bool { return gap.Reason == fanout.Absent || gap.Reason == fanout.Wazuh }
+func needsNoWarning(gap fanout.Gap) bool {
+	return gap.Reason == fanout.Absent || gap.Reason == fanout.Wazuh
+}
 
 // restartStates asks which nodes need a restart. A failure is only a warning.
 func restartStates(e *command.Env, client *ctl.Client) noderestart.Report {

@@ -76,7 +76,8 @@ func (c *sourcesListCmd) describe(e *command.Env, list source.List) string {
 	shown := map[source.Fold]bool{} // one host's samples stand for the same log on the others
 	for _, item := range list.Sources {
 		fold, isFolded := item.Fold()
-		if len(item.Shapes) == 0 || c.Search == "" && item.State != source.NotUnderstood || shown[fold] {
+		isWanted := c.Search != "" || item.State == source.NotUnderstood
+		if len(item.Shapes) == 0 || !isWanted || shown[fold] {
 			continue
 		}
 		shown[fold] = isFolded

@@ -51,7 +51,9 @@ func (h *Helper) rebalance(ctx context.Context, c *client, servers []Server) err
 	var ids []string
 	surplus := 0
 	for _, name := range sorted.Keys(moves) {
-		ids, surplus = append(ids, agents[name][:min(moves[name], len(agents[name]))]...), surplus+moves[name]
+		count := min(moves[name], len(agents[name]))
+		ids = append(ids, agents[name][:count]...)
+		surplus += moves[name]
 	}
 	h.Log.Info("Agent imbalance detected; asking agents to reconnect.", "surplus", surplus, "able_to_reconnect", len(ids))
 	err = h.reconnect(ctx, c, batch{agents: ids})

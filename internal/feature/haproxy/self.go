@@ -108,8 +108,9 @@ func (m *machine) resolve(ctx context.Context, name string) host {
 // container, or the API behind a tunnel.
 func (m *machine) isSelf(ctx context.Context, address string, port int, guess bool) bool {
 	server := m.resolve(ctx, address)
-	isOwn := server.has(netip.Addr.IsLoopback) || guess && (server.overlaps(m.resolve(ctx, m.api)) || server.overlaps(m.local)) ||
-		slices.ContainsFunc(m.binds, func(b bind) bool { return b.Port != 0 && server.overlaps(m.resolve(ctx, b.Address)) })
+	isOnAPIMachine := guess && (server.overlaps(m.resolve(ctx, m.api)) || server.overlaps(m.local))
+	bindsServer := func(b bind) bool { return b.Port != 0 && server.overlaps(m.resolve(ctx, b.Address)) }
+	isOwn := server.has(netip.Addr.IsLoopback) || isOnAPIMachine || slices.ContainsFunc(m.binds, bindsServer)
 	return slices.ContainsFunc(m.binds, func(b bind) bool {
 		if !b.hasPort(port) {
 			return false
@@ -134,7 +135,8 @@ func (h *Helper) findLoops(ctx context.Context, m *machine, servers []Server, po
 			if byNode, err := agents(); err != nil || s.Connections <= 2*len(byNode[s.Name]) {
 				continue
 			}
-			if suspects = append(suspects, s.Name); slices.Contains(h.suspects, s.Name) {
+			suspects = append(suspects, s.Name)
+			if slices.Contains(h.suspects, s.Name) {
 				looping = append(looping, s.Name)
 			}
 		}

@@ -58,18 +58,18 @@ func (w *watcher) run(ctx context.Context, assess func() view) error {
 	defer rounds.Wait()
 	rounds.Go(func() { keepAssessing(ctx, assess, views) })
 
-	b := newTracker()
+	announced := newTracker()
 	commit := func(changes ledger.Records) error { return w.store.Commit(ctx, changes) }
 	isLoaded := false
 	for v := range views {
 		if !isLoaded { // while the table is unreadable, the tracker works from memory
 			stored, err := w.store.Load(ctx)
 			isLoaded = err == nil
-			b.add(stored)
+			announced.add(stored)
 		}
-		err := w.announce(ctx, b, v)
+		err := w.announce(ctx, announced, v)
 		w.warn(ctx, err)
-		_ = b.save(commit) // the store raises a condition, and the next round tries again
+		_ = announced.save(commit) // the store raises a condition, and the next round tries again
 	}
 	return nil
 }
@@ -93,7 +93,7 @@ func keepAssessing(ctx context.Context, assess func() view, views chan view) {
 }
 
 // announce submits the events of one round. After an error, the next round submits the rest.
-func (w *watcher) announce(ctx context.Context, b *tracker, v view) error {
+func (w *watcher) announce(ctx context.Context, announced *tracker, v view) error {
 	if ctx.Err() != nil { // the view may be cut short
 		return ctx.Err()
 	}
@@ -106,7 +106,7 @@ func (w *watcher) announce(ctx context.Context, b *tracker, v view) error {
 		}
 		w.news = w.news[1:]
 	}
-	return b.update(time.Now(), v, submit)
+	return announced.update(time.Now(), v, submit)
 }
 
 func (w *watcher) warn(ctx context.Context, err error) {

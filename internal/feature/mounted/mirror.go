@@ -97,8 +97,13 @@ func (m *Mirror) Run(ctx context.Context) error {
 // warnOfOwnValues names the mounted settings that each node keeps for itself.
 func (m *Mirror) warnOfOwnValues(files Files) {
 	shared, _ := files.Settings() // takeOver reports the error
+	if shared == nil {
+		return
+	}
 	for _, file := range localsettings.Files() {
-		if own := localsettings.ValuesOf(file, files[file]).Differences(localsettings.ValuesOf(file, shared[file])); len(own) > 0 && shared != nil {
+		inMount := localsettings.ValuesOf(file, files[file])
+		inCluster := localsettings.ValuesOf(file, shared[file])
+		if own := inMount.Differences(inCluster); len(own) > 0 {
 			m.Log.Warn("These mounted settings have no effect, because each node has its own: " + logging.Printable(strings.Join(own, ", ")) + ".")
 		}
 	}

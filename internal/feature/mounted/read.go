@@ -155,11 +155,20 @@ func isSynchronised(file string) bool {
 // Settings returns the files of settings and credentials, without a node's own values. It refuses
 // an ossec.conf that would let agents enrol without the mounted password.
 func (f Files) Settings() (settings.Set, error) {
-	if conf := localsettings.ValuesOf(config.ConfPath, f[config.ConfPath]); f[config.ConfPath] != nil && conf != nil && f[layout.EnrolPassword] != nil &&
-		!slices.Equal(slices.Compact(conf["auth.use_password"]), []string{"yes"}) {
+	if f.ignoresPassword() {
 		return nil, errors.New("ossec.conf would turn the enrolment password off; set <use_password> to yes in its section <auth>, or don't mount authd.pass")
 	}
 	set := settings.Set(maps.Clone(f))
 	maps.DeleteFunc(set, func(file string, _ []byte) bool { return isSynchronised(file) })
 	return set.Shared()
+}
+
+// ignoresPassword reports whether an enrolment password is mounted with an ossec.conf that doesn't require it.
+func (f Files) ignoresPassword() bool {
+	if f[config.ConfPath] == nil || f[layout.EnrolPassword] == nil {
+		return false
+	}
+	conf := localsettings.ValuesOf(config.ConfPath, f[config.ConfPath])
+	requiresPassword := slices.Equal(slices.Compact(conf["auth.use_password"]), []string{"yes"})
+	return conf != nil && !requiresPassword
 }

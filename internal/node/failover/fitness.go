@@ -242,8 +242,10 @@ func (c *Controller) findFault(own *replica.Replica) fault {
 		return fault{}
 	}
 	names, most := own.LossyStandbys()
-	names = slices.Compact(sorted.Strings(slices.Values(append(names, c.announcer.Lossy(lease.Term())...))))
-	if !most && (len(names) < 2 || len(names) <= c.countWorkersBesides(own, names)) {
+	names = append(names, c.announcer.Lossy(lease.Term())...)
+	names = slices.Compact(sorted.Strings(slices.Values(names)))
+	outnumberOthers := len(names) >= 2 && len(names) > c.countWorkersBesides(own, names)
+	if !most && !outnumberOthers {
 		return fault{}
 	}
 	return fault{condition: workersLossy, err: fmt.Errorf("%s can't exchange full-sized packets with it", logging.Cut(strings.Join(names, ", ")))}

@@ -69,19 +69,30 @@ func WithStates(nodes []Node, report noderestart.Report) []Node {
 		if !ok || s.Run == "" {
 			continue
 		}
-		rows[i] = Node{n.Node, n.Auth, "current", s.NeedsRestart, s.Unread, s.Failure, s.Unapplied, s.Behind, n.Agents, n.Drained, n.Ephemeral}
-		switch {
-		case s.Failure != "" || len(s.Unapplied) > 0:
-			rows[i].Settings = "failed"
-		case s.IsDue():
-			rows[i].Settings = "restart"
-		case s.Behind != "":
-			rows[i].Settings = "behind"
-		case s.Own:
-			rows[i].Settings = "own"
-		}
+		row := &rows[i]
+		row.Settings = settingsState(s)
+		row.NeedsRestart = s.NeedsRestart
+		row.Unread = s.Unread
+		row.Failure = s.Failure
+		row.Unapplied = s.Unapplied
+		row.Behind = s.Behind
 	}
 	return rows
+}
+
+// settingsState returns the value of Node.Settings.
+func settingsState(s noderestart.State) string {
+	switch {
+	case s.Failure != "" || len(s.Unapplied) > 0:
+		return "failed"
+	case s.IsDue():
+		return "restart"
+	case s.Behind != "":
+		return "behind"
+	case s.Own:
+		return "own"
+	}
+	return "current"
 }
 
 func stateOf(report noderestart.Report, name string) (_ noderestart.State, connected bool) {

@@ -43,7 +43,11 @@ func (r *RollingRestart) Run(ctx context.Context) error {
 	}
 	if len(r.Names) == 0 && arriving(report) != "" { // that node may need a restart in a moment
 		r.Progress("Waiting, because " + arriving(report) + ".")
-		if err := r.poll(ctx, noderestart.Request{}, func(now noderestart.Report) string { report = now; return arriving(now) }); err != nil {
+		obstacle := func(now noderestart.Report) string {
+			report = now
+			return arriving(now)
+		}
+		if err := r.poll(ctx, noderestart.Request{}, obstacle); err != nil {
 			return fmt.Errorf("nothing was restarted: %w; see its log, or name the nodes to restart", err)
 		}
 	}

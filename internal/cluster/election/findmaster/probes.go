@@ -126,7 +126,9 @@ func (w *Worker) probeAll(ctx context.Context, all targets, pause time.Duration,
 			plainBackoff := retry.Policy{First: 2 * pause, Max: maxPlainPause}.Start()
 			for n := 0; ctx.Err() == nil; n++ {
 				due := t.Role == masterport.Master && (n%fullProbeEvery == 0 || !t.passed)
-				if t = w.probe(ctx, t, full && (due || masterLossy.Load())); t.Role == masterport.Master {
+				isFull := full && (due || masterLossy.Load())
+				t = w.probe(ctx, t, isFull)
+				if t.Role == masterport.Master {
 					masterLossy.Store(t.losses > 0)
 				}
 				select {

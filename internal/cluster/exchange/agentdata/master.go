@@ -1,7 +1,6 @@
 package agentdata
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -94,11 +93,17 @@ func (m *Master) ask(ctx context.Context, asker string, q Question) (Roll, error
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
 			reply, err := m.answer(ctx, q.Request)
-			return reply, cmp.Or(err, checkReply(reply, maxBytes))
+			if err != nil {
+				return nil, err
+			}
+			return reply, checkReply(reply, maxBytes)
 		},
 		Worker: func(ctx context.Context, s *session.Session) (json.RawMessage, error) {
 			reply, err := s.Request(ctx, command, q.Request)
-			return reply, cmp.Or(err, checkReply(reply, maxBytes))
+			if err != nil {
+				return nil, err
+			}
+			return reply, checkReply(reply, maxBytes)
 		},
 	})
 

@@ -138,26 +138,44 @@ func (m *Master) checkJoin(r *register, q identity.JoinRequest) (*invitation, er
 	case i.isPostdated(now):
 		return nil, fmt.Errorf("the token was made at %s, which is in the future; check the master's clock, and %s", formatTime(i.Created), another)
 	}
-	if i.Tries >= i.Uses+maxRepeats || !r.isRepeating(q.Name, i) && i.Left() <= 0 {
+	hasTooManyTries := i.Tries >= i.Uses+maxRepeats
+	isUsedUp := i.Left() <= 0 && !r.isRepeating(q.Name, i)
+	if hasTooManyTries || isUsedUp {
 		return nil, errors.New("the token has already been used as often as it allows; " + another)
 	}
 	if err := config.CheckWorkerName(q.Name); err != nil {
 		return nil, fmt.Errorf("%w; give another --name", err)
 	}
-	// An ephemeral worker may take the name of an absent one. Package alertcoverage reports any lost alerts.
-	isSuccessor := i.Ephemeral && old != nil && r.isEphemeral(old)
 	switch {
 	case q.Name == m.cfg.Name:
 		return nil, fmt.Errorf("the name %s is taken by the master; give another --name", q.Name)
-	case old != nil && old.Confirmed && !old.hasExpired(m.expiryTime()) && !isSuccessor,
-		i.For == "" && slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name }),
-		i.For == "" && old == nil && !q.Again && slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name }),
-		i.For == "" && !i.Role.Votes() && m.isMember(q.Name):
+	case m.isNameTaken(r, q, i):
 		return nil, fmt.Errorf("the name %s is taken by another node; give another --name, or, if that node is gone, run 'testudo ctl forget %[1]s' on the master", q.Name)
 	case i.Role.Votes() && old == nil && len(r.root.Trust.Voters) >= maxVoters:
 		return nil, errTooManyVoters
 	}
 	return i, nil
+}
+
+// isNameTaken reports whether another node has the name under which a node wants to join.
+func (m *Master) isNameTaken(r *register, q identity.JoinRequest, i *invitation) bool {
+	old := r.named(q.Name)
+	if old != nil && old.Confirmed && !old.hasExpired(m.expiryTime()) {
+		// An ephemeral worker may take the name of an absent one. Package alertcoverage reports any lost alerts.
+		isSuccessor := i.Ephemeral && r.isEphemeral(old)
+		if !isSuccessor {
+			return true
+		}
+	}
+	if i.For != "" { // a migration invites the very node that has the name
+		return false
+	}
+
+	isConnected := slices.ContainsFunc(m.cfg.Workers(), func(w member.Member) bool { return w.Name == q.Name })
+	isAbsent := slices.ContainsFunc(m.cfg.Absent(), func(d member.Departure) bool { return d.Name == q.Name })
+	wouldReplaceAbsent := isAbsent && old == nil && !q.Again
+	wouldReplaceVoter := !i.Role.Votes() && m.isMember(q.Name)
+	return isConnected || wouldReplaceAbsent || wouldReplaceVoter
 }
 
 // isRepeating reports whether the named node has used the invitation without finishing.

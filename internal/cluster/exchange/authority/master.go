@@ -215,7 +215,9 @@ func (m *Master) Admit(name string, peer *identity.Peer) error {
 	n := r.nodes[peer.Key]
 	if n == nil { // the register is from a backup that is older than the node, or a former voter has signed the certificate
 		mayBeRevoked := !r.horizon.IsZero() && !peer.Expires.After(r.horizon)
-		n = &record{Peer: *peer, Forgotten: mayBeRevoked || r.hasJoined(peer.Name) || peer.Public == identity.Peer{}.Public}
+		isNameTaken := r.hasJoined(peer.Name)
+		lacksKey := peer.Public == identity.Peer{}.Public // it isn't an Ed25519 key
+		n = &record{Peer: *peer, Forgotten: mayBeRevoked || isNameTaken || lacksKey}
 		if n.Role == identity.Eligible {
 			n.Role = identity.Worker
 		}

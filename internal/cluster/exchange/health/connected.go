@@ -35,13 +35,13 @@ func (m *Master) reportConnected(registry Registry, w member.Member, verdict clo
 	}
 	m.addRefusals(&r, registry, w.Name)
 	conditions := m.cfg.Health.All()
-	wrong := make([]string, len(conditions))
+	names := make([]string, len(conditions))
 	for i, c := range conditions {
-		wrong[i] = c.Name
+		names[i] = c.Name
 	}
-	if len(wrong) > 0 {
+	if len(names) > 0 {
 		r.Findings = append(r.Findings, Finding{
-			Severity: Note, Text: fmt.Sprintf("The master has conditions that may affect it: %s.", strings.Join(wrong, ", ")),
+			Severity: Note, Text: fmt.Sprintf("The master has conditions that may affect it: %s.", strings.Join(names, ", ")),
 			Remedy: fmt.Sprintf("See 'testudo doctor %s'.", m.name),
 		})
 	}

@@ -92,8 +92,10 @@ func (m *Master) AwaitSettings(ctx context.Context) Report {
 	if deadline, ok := ctx.Deadline(); ok { // a change that is saved mustn't end in a timeout
 		limit = min(limit, time.Until(deadline)/2)
 	}
-	mayChange := func(s State) bool { // a problem can be that of the previous settings
-		return s.Arriving && time.Since(began) < limit || s.Behind != "" && time.Since(began) < min(limit, time.Second)
+	mayChange := func(s State) bool {
+		waited := time.Since(began)
+		mayBeOldProblem := s.Behind != "" && waited < time.Second // it can concern the previous settings
+		return waited < limit && (s.Arriving || mayBeOldProblem)
 	}
 	report := m.askAll(ctx)
 	for slices.ContainsFunc(report.Nodes, mayChange) && lifecycle.Sleep(ctx, settleStep) {

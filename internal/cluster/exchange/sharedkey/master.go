@@ -154,8 +154,13 @@ func (m *Master) observe() state {
 
 func (m *Master) commit(ctx context.Context, s state) error {
 	text, err := json.Marshal(s)
-	if stored := m.store.Get(stateRecord); err != nil || bytes.Equal(text, stored) || stored == nil && len(s.Keys) == 0 {
+	if err != nil {
 		return err
+	}
+	stored := m.store.Get(stateRecord)
+	isStillUnused := stored == nil && len(s.Keys) == 0
+	if isStillUnused || bytes.Equal(text, stored) {
+		return nil
 	}
 	if err := m.store.Commit(ctx, ledger.Records{stateRecord: text}); err != nil {
 		return fmt.Errorf("store the shared keys: %w", err)

@@ -53,7 +53,8 @@ func plainRefusal(err error) error { return errcode.New(errcode.RemoteText, err.
 // print. The remedy is a sentence. ok is false for all other errors.
 func SplitRefusal(f *errcode.Error) (cause, remedy string, ok bool) {
 	text, _ := f.Extra.(string)
-	if cause, remedy, _ = strings.Cut(text, "; "); f.Code != errcode.RemoteText || remedy == "" {
+	cause, remedy, _ = strings.Cut(text, "; ")
+	if f.Code != errcode.RemoteText || remedy == "" {
 		return "", "", false
 	}
 	return logging.Quote(cause), sentence(logging.Quote(remedy)), true

@@ -238,7 +238,11 @@ func (m *history) refuse(h session.Hello, address string, err error) {
 		evictOldest(m.refused, name, func(r Refusal) time.Time { return r.Last })
 		r = Refusal{Name: name, Since: time.Now()}
 	}
-	r.Address, r.Cluster, r.Version, r.Last, r.Numbered = address, shortened(h.Cluster), shortened(h.Version), time.Now(), errcode.From(err)
+	r.Address = address
+	r.Cluster = shortened(h.Cluster)
+	r.Version = shortened(h.Version)
+	r.Last = time.Now()
+	r.Numbered = errcode.From(err)
 	r.Times++
 	m.refused[name] = r
 }

@@ -68,7 +68,8 @@ func (w *Worker) askVersion(ctx context.Context, s *session.Session) wazuhversio
 // attempt is likely to succeed, and false if the refusal should be reported to the
 // operator.
 func (w *Worker) chooseNext(try *attempt) (hopeful bool) {
-	chooser, s, isNamed := w.cfg.Chooser, &w.search, try.master != wazuhversion.Release{}
+	chooser, s := w.cfg.Chooser, &w.search
+	isNamed := try.master != wazuhversion.Release{}
 	if !chooser.IsAuto() || isNamed && !try.master.IsSupported() {
 		*s = search{}
 		if isNamed && chooser != nil {
