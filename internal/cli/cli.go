@@ -81,7 +81,7 @@ type root struct {
 	Reload  nodecmd.Reload    `cmd:"" group:"Set up" help:"Apply this node's changed settings without a restart."`
 	Stop    nodecmd.Stop      `cmd:"" group:"Set up" help:"Stop the node and wait for it to exit."`
 	Restore backupcmd.Restore `cmd:"" group:"Set up" help:"Take a node, or an elected cluster, back to a backup."`
-	Users   apicmd.Users      `cmd:"" group:"Set up" help:"Manage the users of the API and the page."`
+	Users   apicmd.Users      `cmd:"" group:"Set up" help:"Manage the users of the API and the web UI."`
 	Tokens  tokencmd.Tokens   `cmd:"" group:"Set up" help:"Manage the API tokens of scripts."`
 	Senders sendercmd.Senders `cmd:"" group:"Set up" help:"Manage the programs that may send logs over HTTP."`
 

@@ -19,7 +19,7 @@ func (s *agentListener) watchDrops(b *base, agents dropwatch.Agents, roles *role
 	s.run("agents' dropped lines", s.drops.Run)
 }
 
-// sampleAgents is a agentdrops.Sampler.
+// sampleAgents is an agentdrops.Sampler.
 func (n *instance) sampleAgents(ctx context.Context) agentdrops.Sample {
 	switch {
 	case n.listen.drops != nil:

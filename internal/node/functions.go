@@ -37,7 +37,7 @@ type apiFunctions struct {
 	agents    *agentapi.API
 	edits     editapi.Config // without the fields that depend on the role
 	analyser  func() *analyser.Service
-	alerts    *alertsearch.Store       // this node's alerts, which the pages of all nodes search
+	alerts    *alertsearch.Store       // this node's alerts, which users can search from any node
 	indexed   *alertsearch.Indexer     // the alerts that no node has, from OpenSearch
 	bucket    *alertsearch.Bucket      // likewise, from the bucket
 	catalogue *alertcoverage.Catalogue // describes this node's files of alerts to the master

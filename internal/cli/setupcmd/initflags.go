@@ -18,7 +18,7 @@ type initPortFlags struct {
 	Metrics string `placeholder:"HOST:PORT" group:"Ports:" help:"Listen address for metrics and health checks; off disables them. Default: 127.0.0.1:9616."`
 	Enrol   int    `name:"enrol-port" default:"1515" placeholder:"PORT" group:"Ports:" help:"Port for agent enrolment; 0 disables it. Default: 1515."`
 	Agents  *int   `name:"agent-port" placeholder:"PORT" group:"Ports:" help:"Port for agent connections; 0 disables it. Default: 1514, or a free one if the cluster is on loopback and --enrol-port isn't 1515."`
-	API     *int   `name:"api-port" placeholder:"PORT" group:"Ports:" help:"Port of the HTTP API and the page; 0 disables them. Default: 55000, or a free one as for --agent-port. init --force adds the API to an existing home."`
+	API     *int   `name:"api-port" placeholder:"PORT" group:"Ports:" help:"Port of the HTTP API and the web UI; 0 disables them. Default: 55000, or a free one as for --agent-port. init --force adds the API to an existing home."`
 
 	SyslogFrom []string `placeholder:"NETWORK" group:"Ports:" help:"Receive syslog over UDP and TCP from these addresses or networks, such as 192.0.2.0/24."`
 	SyslogPort int      `placeholder:"PORT" group:"Ports:" help:"Port for syslog. Default: 514 for root, otherwise 5514."`

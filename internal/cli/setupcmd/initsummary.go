@@ -54,7 +54,7 @@ func (m madeHome) ports() string {
 		agents = fmt.Sprintf("Agents connect to port %d.", port.Port)
 	}
 	if url := apiURL(m.Config); url != "" {
-		api = fmt.Sprintf("The API and the page listen on %s: %s", m.Config.API.Address(), url)
+		api = fmt.Sprintf("The API and the web UI listen on %s: %s", m.Config.API.Address(), url)
 	}
 	return lines(agents, m.enrolment(), api, m.otherPorts())
 }

@@ -76,7 +76,7 @@ func (a Agents) settings(ctx context.Context, id string) *settings {
 	return s
 }
 
-// Sample is a agentdrops.Sampler.
+// Sample is an agentdrops.Sampler.
 func (a Agents) Sample(ctx context.Context) (sample agentdrops.Sample) {
 	ctx, cancel := context.WithTimeout(ctx, sampleTime)
 	defer cancel()

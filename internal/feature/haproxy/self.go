@@ -19,6 +19,13 @@ import (
 // This file recognises servers that are HAProxy itself. Such a server passes its checks, and
 // one agent's connection loops until it has taken all of maxconn
 // (docs/reference/haproxy.md#servers-that-would-be-haproxy-itself).
+//
+// A server is HAProxy itself if a frontend listens on the server's port, and the server's address is:
+//   - the frontend's address, 0.0.0.0 or ::;
+//   - for a frontend that binds all addresses, also loopback or an address that another frontend binds;
+//   - for such a frontend, probably also an address of the API's machine (see isSelf).
+//
+// Names are resolved to compare them. The other addresses of another machine stay unknown.
 
 const lookupTimeout = 3 * time.Second
 
@@ -171,6 +178,7 @@ func (h *Helper) avoidSelf(ctx context.Context, p proxy, all []Node, port int) (
 	return nodes, looping, problem{
 		0, fmt.Errorf("no server for %s: with port %d, a loopback address or an address of HAProxy's machine is HAProxy itself", logging.Cut(strings.Join(skipped, ", ")), port),
 		"set the master's <node> in etc/ossec.conf to an address at which HAProxy reaches it, and let workers connect to that address directly; " +
+			"for a node on HAProxy's machine, bind the frontend to another address or port than the node's; " +
 			"or add a server with the node's name and an address and port that lead to it, or list the node in <excluded_nodes>",
 	}
 }

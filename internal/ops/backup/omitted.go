@@ -15,7 +15,7 @@ import (
 
 const (
 	// omittedName is the member that holds Omitted, if that has names. Testudo 0.3 ignores it,
-	// because they restore nothing in this directory.
+	// because it restores nothing in this directory.
 	omittedName = "backup/testudo-omitted.json"
 	maxOmitted  = 16 << 20
 )

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/functions/searchapi"
 )
 
-// Alerts has the node search the alerts of its cluster. The error is an *searchapi.Refusal
+// Alerts has the node search the alerts of its cluster. The error is a *searchapi.Refusal
 // if the request has no answer, and ErrTooOld if the node lacks the command.
 func (c *Client) Alerts(ctx context.Context, request searchapi.Request) (*searchapi.Answer, error) {
 	if c.IsRemote() {

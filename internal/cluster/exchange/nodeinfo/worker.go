@@ -25,7 +25,7 @@ func (w *Worker) Offer(s *session.Session, _ *session.Mux) func(context.Context)
 	return w.calls.Track(s)
 }
 
-// ask forwards a command to the master and returns the answer. The error is a
+// ask forwards a command to the master and returns the answer. The error is an
 // *errcode.Error, also if the worker isn't connected.
 func (w *Worker) ask(ctx context.Context, command string, argument []byte) ([]byte, error) {
 	s := w.calls.Master()
