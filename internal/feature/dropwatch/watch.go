@@ -1,5 +1,3 @@
-// Package dropwatch asks a node's agents how many log lines they have dropped, and whether their
-// settings would drop some. Agents report neither by themselves (docs/internals/health.md#dropped-log-lines).
 package dropwatch
 
 import (

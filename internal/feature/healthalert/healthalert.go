@@ -1,8 +1,3 @@
-// Package healthalert turns the verdict on a cluster into alerts: one when a problem has lasted, and one
-// when it has ended (docs/reference/health-alerts.md). The master does that for all nodes. A worker
-// does it only for the problems that no master can report.
-//
-// It needs no knowledge of a condition: declaring and raising one is enough.
 package healthalert
 
 import (

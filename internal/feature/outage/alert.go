@@ -9,7 +9,7 @@ import (
 	"testudo/internal/cluster/exchange/health"
 )
 
-// How long a master waits before it announces an outage (docs/reference/outages.md#the-alert).
+// How long a master waits before it announces an outage (docs/reference/health-alerts.md#outages).
 const (
 	clockWait  = 10 * time.Second // a wrong clock may be corrected
 	workerWait = 30 * time.Second // a worker that has analysed events may connect

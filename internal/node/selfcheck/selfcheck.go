@@ -2,6 +2,9 @@
 // disks, its keys and certificates, and its readiness. A running node raises the results as conditions, and
 // "testudo doctor" calls the same checks. All are warnings, so that the node stays ready and can
 // still be elected.
+//
+// The checks run every 4 s and before each report. Between reports, unchanged settings and the needs
+// of the next start are checked only once a minute.
 package selfcheck
 
 import (

@@ -15,7 +15,7 @@ import (
 )
 
 // For each Command, the master asks the workers concerned for their conditions
-// (docs/internals/health.md#messages).
+// (docs/internals/extensions.md#health).
 var nodeCommand = operator.Command[conditionsRequest, workerConditions]{Name: "t_health"}
 
 var protocol = fanout.Protocol{Feature: "conditions", Command: Command.Name, NodeCommand: nodeCommand.Name}

@@ -1,11 +1,3 @@
-// Package health explains the state of a node in plain words. If the node is out of sync
-// or disconnected, a report gives the cause, when the problem began, what happens next
-// and what an operator can do (docs/troubleshooting.md#ask-a-node-what-is-wrong).
-//
-// A master builds its reports from what it has in memory: its connected, disconnected
-// and rejected workers, the synchronisation status of each worker, and its own health
-// warnings. It asks the workers for theirs. A worker reports on itself and asks its master about all other nodes.
-// [Assess] turns the reports into the one verdict on the cluster (docs/internals/health.md).
 package health
 
 import (

@@ -10,7 +10,7 @@ import (
 )
 
 // A node that an operator stops or restarts says so first, so that its peers can tell that from a
-// crash (docs/internals/health.md#messages).
+// crash (docs/internals/extensions.md#health).
 const (
 	farewellCommand = "t_farewell"
 	farewellTime    = 500 * time.Millisecond // the longest that a silent peer delays the stop
