@@ -13,7 +13,7 @@ import (
 
 // Nodes provides information about the cluster's nodes. It is implemented by
 // nodeinfo.Master and nodeinfo.Worker. All byte slices are JSON
-// (docs/internals/node-info.md), and errors are *errcode.Error.
+// (docs/internals/local-socket.md#commands-about-nodes), and errors are *errcode.Error.
 type Nodes interface {
 	Names(ctx context.Context) ([]string, error)
 	List(ctx context.Context, filter nodeinfo.NodeFilter) (items []json.RawMessage, total int, err error)

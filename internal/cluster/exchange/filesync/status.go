@@ -10,7 +10,7 @@ import (
 )
 
 // Status is the state of the file synchronisation with one worker
-// (docs/internals/node-info.md#get_health).
+// (docs/internals/local-socket.md#get_health).
 type Status struct {
 	Free                     bool      // no integrity check is running
 	CheckStarted, CheckEnded time.Time // the last finished check; zero if there was none

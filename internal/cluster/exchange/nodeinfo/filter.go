@@ -42,7 +42,7 @@ type NodeFilter struct {
 }
 
 // ParseNodeFilter parses the argument of get_nodes
-// (docs/internals/node-info.md#get_nodes). The error is an *errcode.Error.
+// (docs/internals/local-socket.md#get_nodes). The error is an *errcode.Error.
 func ParseNodeFilter(argument []byte) (NodeFilter, error) {
 	f := NodeFilter{Limit: defaultLimit}
 	if len(argument) > maxArgument {

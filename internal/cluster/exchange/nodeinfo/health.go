@@ -26,7 +26,7 @@ func AllNodes() HealthFilter { return HealthFilter{all: true} }
 func Named(names []string) HealthFilter { return HealthFilter{wanted: contains(names)} }
 
 // ParseHealthFilter parses the argument of get_health
-// (docs/internals/node-info.md#get_health). The error is an *errcode.Error.
+// (docs/internals/local-socket.md#get_health). The error is an *errcode.Error.
 func ParseHealthFilter(argument []byte) (HealthFilter, error) {
 	if len(argument) > maxArgument {
 		return HealthFilter{}, badArgument("get_health: the argument has more than %d bytes", maxArgument)

@@ -1,5 +1,5 @@
 // Package nodeinfo lists the nodes of a cluster and their health. It answers the
-// commands get_nodes, get_health and get_hash (docs/internals/node-info.md).
+// commands get_nodes, get_health and get_hash (docs/internals/local-socket.md#commands-about-nodes).
 //
 // A master answers get_nodes and get_health from memory, so it answers even when its
 // database or other nodes are stuck. A worker forwards both commands to its master.
