@@ -1,8 +1,3 @@
-// Package diskwatch notices file systems on which a write doesn't return, and keeps a process
-// responsive meanwhile (docs/internals/hanging-disks.md).
-//
-// A [Watch] probes each file system. A [Guard] abandons a call that is stuck behind a hung file system.
-// A [Gate] keeps a goroutine from waiting for the disk in a page fault.
 package diskwatch
 
 import (

@@ -1,8 +1,3 @@
-// Package filewatch uses inotify to let a polling task skip unchanged files
-// (docs/internals/idle.md). The task still finds each change itself, at its usual tick.
-//
-// No poll is skipped if inotify could miss a change: on a network file system, without
-// permission, beyond the limits of inotify, and with a nil Notifier or Watch.
 package filewatch
 
 import (

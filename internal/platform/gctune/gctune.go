@@ -1,5 +1,3 @@
-// Package gctune adapts the pace of the garbage collector to the size of the live heap, and the
-// process to its memory limit.
 package gctune
 
 import (

@@ -12,7 +12,7 @@ import (
 type region struct{ start, end uintptr }
 
 // unmapProgram moves the program's code and constants from the resident set to the page cache. The
-// kernel maps a page again when the process touches it (docs/internals/idle.md#memory).
+// kernel maps a page again when the process touches it.
 func unmapProgram() error {
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {

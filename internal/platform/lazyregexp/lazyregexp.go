@@ -1,5 +1,8 @@
 // Package lazyregexp compiles a regular expression at its first use. Use it for package
 // variables: compiling all of them would take longer than most commands run.
+//
+// Every command runs all package initialisers, and TestStart_AllocatesLittle in package cli limits
+// their cost. "GODEBUG=inittrace=1 testudo version" shows each package's share.
 package lazyregexp
 
 import (

@@ -1,5 +1,3 @@
-// Package lifecycle runs the tasks of a node as one group. It starts them in order,
-// stops them in reverse order, and stops all of them if one ends early.
 package lifecycle
 
 import (
