@@ -39,7 +39,8 @@ type gapsAcceptCmd struct {
 
 // Validate demands a node, --outages or --all.
 func (c *gapsAcceptCmd) Validate() error {
-	if c.All == (c.Node != "" || c.Outages) {
+	choosesSome := c.Node != "" || c.Outages
+	if c.All == choosesSome {
 		return errors.New("give either a node's name, --outages or --all")
 	}
 	return nil

@@ -62,8 +62,12 @@ func (c *alertsInboxCmd) Run(e *command.Env) error {
 func askForGroups(r *searchapi.Request) {
 	r.Operation = searchapi.Groups
 	r.Query = cmp.Or(r.Query, "level:>="+strconv.Itoa(alertsearch.Medium))
-	if since := inbox.DefaultSince(r.State); r.Since == "" && (since == "" || r.Until == "") {
-		r.Since = cmp.Or(since, "all")
+	switch since := inbox.DefaultSince(r.State); {
+	case r.Since != "":
+	case since == "":
+		r.Since = "all"
+	case r.Until == "":
+		r.Since = since
 	}
 }
 

@@ -37,11 +37,12 @@ func (s span) with(l loss) span {
 	return span{min(s.From, l.From), max(s.Until, l.Until)}
 }
 
+func isUploaded(l loss) bool { return l.IsUploaded }
+
 // addUploaded extends Uploaded by a loss that the bucket at url has whole. If the URL has changed, the
 // old span becomes a permanent loss, which stays accepted if it was.
 func (r *record) addUploaded(l loss, url string) {
 	if r.UploadedTo != url && r.Uploaded != (span{}) {
-		isUploaded := func(l loss) bool { return l.IsUploaded }
 		wasAccepted := slices.ContainsFunc(r.Losses, func(l loss) bool { return l.IsUploaded && l.Accepted })
 		r.Losses = slices.DeleteFunc(r.Losses, isUploaded)
 		r.Losses = append(r.Losses, loss{From: r.Uploaded.From, Until: r.Uploaded.Until, Cause: alertsearch.Left, Accepted: wasAccepted})
@@ -98,7 +99,6 @@ func (m *Master) dropUploaded() {
 	if others == nil || others.Uploaded == (span{}) {
 		return
 	}
-	isUploaded := func(l loss) bool { return l.IsUploaded }
 	if m.cfg.Bucket.URL() == others.UploadedTo {
 		m.records[otherNodes] = others.without(isUploaded)
 		return

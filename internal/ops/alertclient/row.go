@@ -23,6 +23,35 @@ var rowForm = lazyregexp.New(`^([a-z]+-[0-9a-z]{1,16})\.` + // the row's key
 
 const digestInID = 6 // digits
 
+// rowID holds the parts of an ID that rowForm matches.
+type rowID struct {
+	key          string
+	states       []inbox.State // in which to look for the row, because somebody may have closed or reopened it
+	since, until string        // as in searchapi.Request
+	digest       string
+	owner        string // see ownerSum
+}
+
+// statesToSearch has rowID.states for the first letter of a list's state.
+var statesToSearch = map[string][]inbox.State{
+	"o": {inbox.Open, inbox.Closed},
+	"t": {inbox.Taken, inbox.Open, inbox.Closed},
+	"c": {inbox.Closed, inbox.Open},
+	"a": {inbox.All},
+}
+
+// parseRowID splits a text that rowForm matches.
+func parseRowID(text string) rowID {
+	m := rowForm.FindStringSubmatch(text)
+	end, _ := strconv.ParseInt(m[3], 36, 64) // the pattern admits only numbers
+	id := rowID{key: m[1], states: statesToSearch[m[2]], since: "all", until: stamp(end), digest: m[5], owner: m[6]}
+	if m[4] != "" {
+		start, _ := strconv.ParseInt(m[4], 36, 64)
+		id.since = stamp(start)
+	}
+	return id
+}
+
 // RowID returns an ID that stands for the listed alerts of a row. A row of one whole group gets its GroupID.
 func RowID(a *searchapi.Answer, row *searchapi.InboxRow, state inbox.State) string {
 	if row.IsGroup && len(row.Steps) == 1 {
@@ -53,7 +82,7 @@ func (s *Source) addRow(ctx context.Context, r *inbox.Request, id, query string)
 	if len(row.Tickets) == 0 {
 		return s.whyNoTicket(ctx, fmt.Errorf("%s can't be changed, because its nodes can't use the inbox", id))
 	}
-	hasNewOwner := ownerSum(row.Inbox) != rowForm.FindStringSubmatch(id)[6]
+	hasNewOwner := ownerSum(row.Inbox) != parseRowID(id).owner
 	if hasNewOwner && (r.Action == inbox.Take || r.Action == inbox.Release) {
 		r.KeepsOwner = true
 	}
@@ -61,33 +90,32 @@ func (s *Source) addRow(ctx context.Context, r *inbox.Request, id, query string)
 	return nil
 }
 
-// findRow repeats the list of an ID that rowForm matches, and returns its row. Somebody may have closed or
-// reopened the row since. With isExact, the row must have the same alerts.
-func (s *Source) findRow(ctx context.Context, id, query string, isExact bool) (*searchapi.InboxRow, error) {
-	m := rowForm.FindStringSubmatch(id)
-	key, digest := m[1], m[5]
-	end, _ := strconv.ParseInt(m[3], 36, 64) // the pattern admits only numbers
-	r := searchapi.Request{Operation: searchapi.Inbox, Query: query, Since: "all", Until: stamp(end), Limit: alertsearch.MaxFoldedRows, Progress: true}
-	if m[4] != "" {
-		start, _ := strconv.ParseInt(m[4], 36, 64)
-		r.Since = stamp(start)
-	}
-	states := map[string][]inbox.State{
-		"o": {inbox.Open, inbox.Closed}, "t": {inbox.Taken, inbox.Open, inbox.Closed}, "c": {inbox.Closed, inbox.Open}, "a": {inbox.All},
+// findRow repeats the list of an ID that rowForm matches, and returns its row. With isExact, the row must
+// have the same alerts.
+func (s *Source) findRow(ctx context.Context, text, query string, isExact bool) (*searchapi.InboxRow, error) {
+	id := parseRowID(text)
+	r := searchapi.Request{
+		Operation: searchapi.Inbox,
+		Query:     query,
+		Since:     id.since,
+		Until:     id.until,
+		Limit:     alertsearch.MaxFoldedRows,
+		Progress:  true,
 	}
 	var changed *searchapi.InboxRow
 	var reasons []string
-	for _, r.State = range states[m[2]] {
+	for _, state := range id.states {
+		r.State = state
 		a, err := searchapi.Finish(ctx, s.Ask, &r, func(float64) {})
 		if err != nil {
 			return nil, err
 		}
 		for i := range a.Rows {
 			row := &a.Rows[i]
-			if row.Key == key && strings.HasPrefix(row.Digest, digest) {
+			if row.Key == id.key && strings.HasPrefix(row.Digest, id.digest) {
 				return row, nil
 			}
-			if row.Key == key && changed == nil {
+			if row.Key == id.key && changed == nil {
 				changed = row
 			}
 		}
@@ -100,7 +128,7 @@ func (s *Source) findRow(ctx context.Context, id, query string, isExact bool) (*
 	}
 	slices.Sort(reasons)
 	return nil, s.whyNoTicket(ctx, fmt.Errorf("%s has other alerts now; list the rows again, or repeat the list's query with --query. %s",
-		id, strings.Join(slices.Compact(reasons), " ")))
+		text, strings.Join(slices.Compact(reasons), " ")))
 }
 
 // whyNoTicket returns the error that explains a missing inbox, or else the given one.

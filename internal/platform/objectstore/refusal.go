@@ -155,7 +155,8 @@ func (r *refusal) explain() *Error {
 func (r *refusal) isAboutKMS() bool {
 	message := strings.ToLower(r.message)
 	namesKMS := strings.Contains(message, "kms:") || strings.Contains(message, "kms key")
-	return strings.HasPrefix(r.code, "KMS.") && !strings.Contains(r.code, "Throttling") || r.status == http.StatusForbidden && namesKMS
+	hasKMSCode := strings.HasPrefix(r.code, "KMS.") && !strings.Contains(r.code, "Throttling")
+	return hasKMSCode || r.status == http.StatusForbidden && namesKMS
 }
 
 func (r *refusal) describeClock() string {

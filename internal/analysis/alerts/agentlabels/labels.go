@@ -94,11 +94,7 @@ func (c *LabelCache) Labels(agentID string, now time.Time) *alert.Labels {
 	var old *cachedLabels
 	if known {
 		old = found.(*cachedLabels)
-		isFresh := now.Sub(old.read).Abs() <= c.o.MaxAge
-		if c.o.Epoch != nil {
-			isFresh = epoch == old.epoch || isFresh && !old.isNew && !c.o.Groups
-		}
-		if isFresh {
+		if c.isFresh(old, epoch, now) {
 			return old.labels
 		}
 	} else {
@@ -132,6 +128,19 @@ func (c *LabelCache) Labels(agentID string, now time.Time) *alert.Labels {
 	// Clone the id so that the cache doesn't retain the whole event.
 	c.agents.Store(strings.Clone(agentID), &cachedLabels{labels: labels, read: now, epoch: epoch, isNew: isNew})
 	return labels
+}
+
+// isFresh reports whether cached labels may still be used. epoch is the agent's present one.
+func (c *LabelCache) isFresh(cached *cachedLabels, epoch uint32, now time.Time) bool {
+	if c.o.Epoch != nil {
+		if epoch == cached.epoch {
+			return true
+		}
+		if cached.isNew || c.o.Groups { // these changes must show at once
+			return false
+		}
+	}
+	return now.Sub(cached.read).Abs() <= c.o.MaxAge
 }
 
 func (c *LabelCache) read(ctx context.Context, id uint64) (_ *alert.Labels, isNew bool, _ error) {

@@ -132,7 +132,9 @@ func (b *builder) kindOf(rec *Record, tags int) uint64 {
 	kind, ok := b.kinds[key]
 	if !ok {
 		kind = uint64(len(b.rule))
-		b.kinds[key], b.rule, b.level = kind, append(b.rule, uint64(rec.Rule-Absent)), append(b.level, uint64(rec.Level-Absent))
+		b.kinds[key] = kind
+		b.rule = append(b.rule, uint64(rec.Rule-Absent))
+		b.level = append(b.level, uint64(rec.Level-Absent))
 		b.columns[alertquery.Tags].add(b.tags.At(tags))
 	}
 	return kind
@@ -157,7 +159,8 @@ func (b *builder) sourceOf(rec *Record) uint64 {
 	number, isNew := b.sources.Add(b.key)
 	if isNew {
 		b.names = append(b.names, rec.Name...)
-		b.agent, b.nameEnd = append(b.agent, uint64(rec.Agent)), append(b.nameEnd, uint64(len(b.names)))
+		b.agent = append(b.agent, uint64(rec.Agent))
+		b.nameEnd = append(b.nameEnd, uint64(len(b.names)))
 	}
 	return uint64(number) + 1 // the first source is for Damaged
 }

@@ -189,7 +189,8 @@ func (x *Indexer) look(ctx context.Context, s *fileState, now stamp, r *Reader) 
 	if errors.Is(s.err, errPaused) {
 		wakeup.Notify(x.noted)
 	}
-	if ctx.Err() != nil || errors.Is(s.err, errPaused) || errors.Is(s.err, diskreserve.ErrReached) { // the node reports its full disk
+	isDiskFull := errors.Is(s.err, diskreserve.ErrReached) // the node reports that elsewhere
+	if ctx.Err() != nil || errors.Is(s.err, errPaused) || isDiskFull {
 		s.seen, s.err = stamp{}, nil
 		return
 	}

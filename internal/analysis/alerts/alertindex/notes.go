@@ -165,7 +165,10 @@ func (r *Reader) assemble(f *File, start int64, pieces []*piece) (e Extent, ok b
 			name := p.names[previous.nameEnd:last.nameEnd]
 			record := Record{Time: last.time, Rule: int(last.rule), Level: int(last.level), Agent: last.agent, Name: name}
 			b.addRecord(&record, b.tagsOf(last.tags), e.Size)
-			b.addLists(p.values[previous.hostEnd:last.addressEnd], p.values[last.addressEnd:last.accountEnd], p.values[last.accountEnd:last.hostEnd])
+			addresses := p.values[previous.hostEnd:last.addressEnd]
+			accounts := p.values[last.addressEnd:last.accountEnd]
+			hosts := p.values[last.accountEnd:last.hostEnd]
+			b.addLists(addresses, accounts, hosts)
 			e.Size += int(last.end - previous.end)
 		}
 		for _, word := range p.words[:last.wordEnd] {

@@ -145,7 +145,8 @@ func (w *writer) replaceIndex(ctx context.Context) error {
 	defer f.Close()
 	f.ReadIndex()
 	count := len(old.Blocks)
-	if f.identity != old.identity || len(f.Blocks) < count || !slices.Equal(f.Blocks[:count], old.Blocks) {
+	hasOnlyGrown := len(f.Blocks) >= count && slices.Equal(f.Blocks[:count], old.Blocks)
+	if f.identity != old.identity || !hasOnlyGrown {
 		return nil
 	}
 

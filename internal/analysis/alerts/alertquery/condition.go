@@ -58,9 +58,11 @@ func (p *parser) condition(field name) *Expr {
 	if field.text == "" {
 		field.paths = []string{""}
 	}
-	_, notID := agent.ParseID(text)
-	switch namesAgent := field.text == agentAlias || field.text == Host; {
-	case namesAgent && (notID == nil || e.Op == Range):
+	_, idErr := agent.ParseID(text)
+	isNumeric := idErr == nil || e.Op == Range
+	namesAgent := field.text == agentAlias || field.text == Host
+	switch {
+	case namesAgent && isNumeric:
 		field.paths = []string{AgentID} // an agent chooses its name, so it must not pose as another's ID
 	case field.text == Host:
 		return p.hostCondition(e, v)

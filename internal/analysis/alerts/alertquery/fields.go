@@ -48,10 +48,17 @@ func IsNewName(name string) bool { return name == IP || name == Host || name == 
 
 // aliases lists the short names of fields. A condition holds if it holds for any of the paths.
 var aliases = map[string][]string{
-	countryAlias: {"GeoLocation.country_code"}, "asn": {"GeoLocation.asn"},
-	"level": {RuleLevel}, "rule": {RuleID}, mitreAlias: {"rule.mitre.id"}, agentAlias: {AgentName},
-	addressAlias: SourceFields[:countedAddresses], User: accountPaths(),
-	targetAlias: destinationFields[:1], IP: slices.Concat(SourceFields[:countedAddresses], destinationFields[:1]), Host: {AgentName},
+	"level":      {RuleLevel},
+	"rule":       {RuleID},
+	mitreAlias:   {"rule.mitre.id"},
+	agentAlias:   {AgentName},
+	Host:         {AgentName},
+	User:         accountPaths(),
+	addressAlias: SourceFields[:countedAddresses],
+	targetAlias:  destinationFields[:1],
+	IP:           slices.Concat(SourceFields[:countedAddresses], destinationFields[:1]),
+	countryAlias: {"GeoLocation.country_code"},
+	"asn":        {"GeoLocation.asn"},
 }
 
 // members lists what an alert can hold at its top level. An object is listed with its

@@ -154,7 +154,10 @@ func ColumnOf(paths []string) (column Column, covers []bool) {
 	covers = make([]bool, len(indexedFields))
 	for i, path := range paths {
 		v, isIndexed := ValueAt([]byte(path), nil)
-		if !isIndexed || v.IsBelow || i > 0 && v.Field.Column() != column {
+		if !isIndexed || v.IsBelow {
+			return 0, nil
+		}
+		if i > 0 && v.Field.Column() != column {
 			return 0, nil
 		}
 		column = v.Field.Column()

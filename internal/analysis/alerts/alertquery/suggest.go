@@ -51,7 +51,9 @@ func suggest(name string) string {
 	top, below, isNested := strings.Cut(name, ".")
 	var names []string
 	for known, inside := range members {
-		if isNested == (inside != nil) && (!isNested || inside[0] == "*" || slices.Contains(inside, below)) {
+		isObject := inside != nil
+		hasMember := isObject && (inside[0] == "*" || slices.Contains(inside, below))
+		if isNested && hasMember || !isNested && !isObject {
 			names = append(names, known)
 		}
 	}

@@ -22,9 +22,7 @@ func (t Topic) IsNoise() bool { return t == Guessing || t == Probing }
 
 // Of returns the topic of a rule with these groups.
 func Of(groups []string) Topic {
-	has := func(names ...string) bool {
-		return slices.ContainsFunc(groups, func(group string) bool { return slices.Contains(names, group) })
-	}
+	has := func(names ...string) bool { return HasGroup(groups, names...) }
 	switch {
 	case has("cluster_health"):
 		return Health
@@ -38,4 +36,9 @@ func Of(groups []string) Topic {
 		return Packages
 	}
 	return Other
+}
+
+// HasGroup reports whether groups has at least one of the names.
+func HasGroup(groups []string, names ...string) bool {
+	return slices.ContainsFunc(groups, func(group string) bool { return slices.Contains(names, group) })
 }

@@ -178,13 +178,18 @@ func (w *Writer) Use(o Options, now time.Time) error {
 	}
 	for i, old := range kept {
 		if old != nil {
-			old.counts, old.givesPosition, files[i] = files[i].counts, files[i].givesPosition, old
+			old.counts = files[i].counts
+			old.givesPosition = files[i].givesPosition
+			files[i] = old
 		}
 	}
 	if err := closeFiles(leaving); err != nil {
 		w.o.Log.Warn("Closing a log file failed.", "err", err)
 	}
-	w.files, w.o.RotateInterval, w.o.MaxSize, w.o.MinRotateInterval = files, o.RotateInterval, o.MaxSize, o.MinRotateInterval
+	w.files = files
+	w.o.RotateInterval = o.RotateInterval
+	w.o.MaxSize = o.MaxSize
+	w.o.MinRotateInterval = o.MinRotateInterval
 	return nil
 }
 

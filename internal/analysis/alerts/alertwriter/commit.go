@@ -20,7 +20,9 @@ type commit struct {
 }
 
 func (c *commit) add(more commit) {
-	c.isDue, c.finished, c.changes = c.isDue || more.isDue, append(c.finished, more.finished...), append(c.changes, more.changes...)
+	c.isDue = c.isDue || more.isDue
+	c.finished = append(c.finished, more.finished...)
+	c.changes = append(c.changes, more.changes...)
 }
 
 func (c *commit) reset() { *c = commit{finished: c.finished[:0], changes: emptied(c.changes)} }
@@ -31,10 +33,13 @@ func (w *Writer) stage() {
 	w.copying.Wait()
 	for _, f := range w.files {
 		if f.written == len(f.writing) {
-			f.writing, f.waiting, f.written = f.waiting, emptied(f.writing), 0
+			f.writing, f.waiting = f.waiting, emptied(f.writing)
+			f.written = 0
 		} else {
 			whole := f.wholeRecords()
-			f.writing, f.waiting, f.written = append(f.writing[whole:], f.waiting...), emptied(f.waiting), f.written-whole
+			f.writing = append(f.writing[whole:], f.waiting...)
+			f.waiting = emptied(f.waiting)
+			f.written -= whole
 		}
 		f.pending.count += f.queued.count
 		f.pending.noteArrival(f.queued.oldest)
@@ -188,7 +193,9 @@ func (w *Writer) Failure() error {
 			return f.err
 		}
 	}
-	if alerts := w.folders[0]; w.commitErr == nil && alerts.waiting > 0 && time.Since(alerts.progress) > w.o.DropAfter {
+	alerts := w.folders[0]
+	isHanging := alerts.waiting > 0 && time.Since(alerts.progress) > w.o.DropAfter
+	if w.commitErr == nil && isHanging {
 		return fmt.Errorf("a write has been hanging for over %v", w.o.DropAfter)
 	}
 	return w.commitErr

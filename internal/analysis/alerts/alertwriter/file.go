@@ -159,7 +159,12 @@ func (w *Writer) openFile(f *file, now time.Time, number int) error {
 			w.o.Log.Warn("Closing a log file failed.", "path", f.path, "err", err)
 		}
 	}
-	f.open, f.id, f.path, f.opened, f.number, f.size = open, id, path, now, number, size
+	f.open = open
+	f.id = id
+	f.path = path
+	f.opened = now
+	f.number = number
+	f.size = size
 	f.notes = w.o.Index.NoteOpened(f.series, w.idOf(now, number))
 	if missing != "" { // buffer the newlines that end a partial record; a direct write could fail on a full disk
 		copy(w.extend(f, len(missing)), missing)

@@ -64,7 +64,10 @@ func (w *Writer) deleted(isSuspect func(*file) bool) []bool {
 		}
 		for _, path := range []string{f.path, filepath.Join(w.o.Dir, f.folder.name, f.link)} {
 			named, err := os.Stat(path)
-			deleted[i] = deleted[i] || errors.Is(err, fs.ErrNotExist) || err == nil && !os.SameFile(named, f.id)
+			isReplaced := err == nil && !os.SameFile(named, f.id)
+			if isReplaced || errors.Is(err, fs.ErrNotExist) {
+				deleted[i] = true
+			}
 		}
 	}
 	return deleted
@@ -82,8 +85,14 @@ func (f *file) hasLostLink() bool {
 // one frees its space. The caller holds w.io and w.mu.
 func (w *Writer) reopen(f *file) error {
 	isTorn := f.written < len(f.writing)
-	if info, err := f.open.Stat(); isTorn && (err != nil || info.Sys().(*syscall.Stat_t).Nlink > 0) {
-		return err
+	if isTorn {
+		info, err := f.open.Stat()
+		if err != nil {
+			return err
+		}
+		if info.Sys().(*syscall.Stat_t).Nlink > 0 {
+			return nil
+		}
 	}
 	if err := w.openFile(f, f.opened, f.number); err != nil {
 		return err
@@ -91,7 +100,8 @@ func (w *Writer) reopen(f *file) error {
 	if isTorn {
 		whole := f.wholeRecords()
 		f.folder.waiting += f.written - whole
-		f.written, w.staged.isDue = whole, true // the last commit has an offset in the old file
+		f.written = whole
+		w.staged.isDue = true // the last commit has an offset in the old file
 	}
 	f.size += f.unwritten()
 	return nil

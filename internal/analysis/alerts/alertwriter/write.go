@@ -158,7 +158,8 @@ func (w *Writer) account(f *file, n int, err error) (report func()) {
 	}
 	switch {
 	case err != nil && folder.failing == nil:
-		folder.failing, folder.mayDrop = f, folder != w.folders[0] && !w.isDiskOfAlertsFull(f, err)
+		folder.failing = f
+		folder.mayDrop = folder != w.folders[0] && !w.isDiskOfAlertsFull(f, err)
 		folder.err = fmt.Errorf("write %s: %w", f.link, err)
 		failure := folder.err
 		return func() {
@@ -167,7 +168,10 @@ func (w *Writer) account(f *file, n int, err error) (report func()) {
 			w.o.Report(folder.name, failure)
 		}
 	case err == nil && (folder.failing == f || folder.failing == nil && folder.dropping):
-		folder.failing, folder.err, folder.mayDrop, folder.dropping = nil, nil, false, false
+		folder.failing = nil
+		folder.err = nil
+		folder.mayDrop = false
+		folder.dropping = false
 		dropped := folder.dropped
 		return func() {
 			w.o.Log.Info("Log files can be written again.", "folder", folder.name, "dropped", dropped)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"testudo/internal/analysis/alerts/alerttopic"
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/installation/config"
 )
@@ -43,11 +44,7 @@ func (f Filter) MatchRule(id, level int, _ bool) bool {
 // Match reports whether a meets all conditions. location is a.Location or a.Origin.
 func (f Filter) Match(a *Alert, location string) bool {
 	return f.MatchRule(a.RuleID, a.Level, a.Mail) &&
-		(f.agentGroups == nil || hasAny(a.AgentGroups, f.agentGroups...)) &&
+		(f.agentGroups == nil || alerttopic.HasGroup(a.AgentGroups, f.agentGroups...)) &&
 		(f.location == nil || f.location.Match(location)) &&
 		(f.group == nil || slices.ContainsFunc(a.Groups, f.group.Match))
-}
-
-func hasAny(list []string, names ...string) bool {
-	return slices.ContainsFunc(list, func(item string) bool { return slices.Contains(names, item) })
 }

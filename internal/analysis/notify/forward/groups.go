@@ -56,7 +56,10 @@ func (f *Forwarder) findGroups(ctx context.Context, a *Alert) bool {
 		lifecycle.Sleep(ctx, pollInterval)
 	}
 	if mayWait {
-		f.ungrouped = append(f.ungrouped[max(len(f.ungrouped)+1-maxUngrouped, 0):], id)
+		if len(f.ungrouped) == maxUngrouped {
+			f.ungrouped = f.ungrouped[1:]
+		}
+		f.ungrouped = append(f.ungrouped, id)
 	}
 	if f.dependsOnGroups(a) {
 		f.loseAlerts(&f.status.Failed, []*Alert{a}, ungroupedMessage, fmt.Sprintf("the node doesn't know the groups of agent %s", id))

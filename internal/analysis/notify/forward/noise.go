@@ -27,7 +27,8 @@ var sharedNetwork = netip.MustParsePrefix("100.64.0.0/10")
 // isNoise reports whether a is a scan or a failed login from the internet. A high alert never is, and
 // neither is one whose rule says that the client has got somewhere.
 func isNoise(a *Alert) bool {
-	if a.Level >= highLevel || hasAny(a.Groups, "authentication_success", "despite_trust") {
+	hasGroup := func(names ...string) bool { return alerttopic.HasGroup(a.Groups, names...) }
+	if a.Level >= highLevel || hasGroup("authentication_success", "despite_trust") {
 		return false
 	}
 	root := a.Tree()
@@ -39,7 +40,7 @@ func isNoise(a *Alert) bool {
 		}
 		return false
 	}
-	isGuess := hasAny(a.Groups, "authentication_failed") || hasAny(a.Groups, "invalid_login") && hasTechnique("T1110")
+	isGuess := hasGroup("authentication_failed") || hasGroup("invalid_login") && hasTechnique("T1110")
 	isScan := hasTechnique("T1595")
 	return (alerttopic.Of(a.Groups).IsNoise() || isGuess || isScan) && isFromInternet(root)
 }
@@ -164,7 +165,8 @@ func (f *Forwarder) sendNoiseIfDue(ctx, sending context.Context) {
 	n := &f.noise
 	m := &n.held.message
 	isDue := n.hasPaused() || f.isFinal.Load() || !f.d.FoldsNoise
-	if m.Count == 0 || !isDue || !f.atEnd || ctx.Err() != nil || time.Now().Before(n.retryAt) {
+	mayTry := f.atEnd && ctx.Err() == nil && !time.Now().Before(n.retryAt)
+	if m.Count == 0 || !isDue || !mayTry {
 		return
 	}
 	lost := loss{Alerts: m.Count, span: spanOf(m.First, m.Last)}

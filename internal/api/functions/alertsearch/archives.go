@@ -40,7 +40,8 @@ func (s *Store) archiveProblems(r *request) (sentences []string) {
 	gaps = archivegaps.Join(append(gaps, s.inferArchiveGaps(gaps)...))
 	since, until := r.bounds()
 	gaps = slices.DeleteFunc(gaps, func(g archivegaps.Gap) bool {
-		return !g.Overlaps(since, until) || g == archivegaps.Gap{} && s.isOff(true) // checkOutput says that
+		wasNeverOn := g == archivegaps.Gap{} && s.isOff(true) // checkOutput reports that
+		return wasNeverOn || !g.Overlaps(since, until)
 	})
 	if len(gaps) > 0 {
 		sentences = append(sentences, "It has kept no archives "+describeArchiveGaps(gaps)+".")

@@ -56,7 +56,8 @@ func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbu
 	reach, err := f.snapshot.Reach(ctx, f.Folder, f.days, e.Until)
 	tail := s.bucket.tailOf(e, reach, f.days)
 	isKnown := isLost(s.request.Bucket.Known, f.Node, time.UnixMilli(reach.Settled), time.UnixMilli(e.Until))
-	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && s.holders.partOf(reach.Batch).end < reach.End {
+	isHeld := s.holders.partOf(reach.Batch).end >= reach.End // a node still has the last uploaded file
+	if reach.Newest > 0 && tail.overlaps(s.asked) && !isKnown && !isHeld {
 		f.problems.report("Its uploads end at %s without a clean stop, so its %s %s may be missing.%s",
 			minute(time.UnixMilli(reach.Settled)), f.Kind(), tail.loss().Period(), howToAccept(f.Node))
 	}
@@ -83,10 +84,10 @@ func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days 
 // stop. It omits known losses. The last disk of a member is still in use.
 func (b *Bucket) CutOffs(ctx context.Context, node string, isMember bool, known []Loss) (tails []Loss, _ error) {
 	open := b.open()
-	f := alertbucket.Folder{Node: node}
 	if open == nil {
 		return nil, nil
 	}
+	f := alertbucket.Folder{Node: node}
 	days, err := open.Days(ctx, f)
 	if err != nil {
 		return nil, err

@@ -93,12 +93,30 @@ func (s *Store) setRowGroups(row *Row, present []string) {
 // maxRememberedAgents bounds the answers of one kind that a scanner remembers.
 const maxRememberedAgents = 1 << 16
 
-func agentKey(id agent.ID, name agent.NameHash) uint64 { return uint64(name)<<32 | uint64(uint32(id)) }
+// agentCache remembers the answers of a slow function, by an agent's id and name. Its zero value is ready.
+type agentCache[T any] struct{ answers map[uint64]T }
+
+// get returns the answer of ask for a source of a block.
+func (c *agentCache[T]) get(b *alertindex.Block, source int, ask func(agent.ID, agent.NameHash) T) T {
+	id := b.Agent(source)
+	name := agent.HashName(string(b.Name(source)))
+	key := uint64(name)<<32 | uint64(uint32(id))
+	answer, isKnown := c.answers[key]
+	if isKnown {
+		return answer
+	}
+	if c.answers == nil || len(c.answers) == maxRememberedAgents {
+		c.answers = map[uint64]T{}
+	}
+	answer = ask(id, name)
+	c.answers[key] = answer
+	return answer
+}
 
 // agentSet remembers the answers of a slow test.
 type agentSet struct {
 	test     clearance
-	answers  map[uint64]bool    // by agentKey
+	answers  agentCache[bool]
 	bySource []alertquery.Truth // for the current block; Maybe if not asked yet
 }
 
@@ -110,21 +128,7 @@ func (s *agentSet) has(b *alertindex.Block, source int) bool {
 		s.bySource = append(s.bySource, alertquery.Maybe)
 	}
 	if s.bySource[source] == alertquery.Maybe {
-		s.bySource[source] = alertquery.Known(s.test == nil || s.ask(b.Agent(source), agent.HashName(string(b.Name(source)))))
+		s.bySource[source] = alertquery.Known(s.test == nil || s.answers.get(b, source, s.test))
 	}
 	return s.bySource[source] == alertquery.Yes
-}
-
-func (s *agentSet) ask(id agent.ID, name agent.NameHash) bool {
-	key := agentKey(id, name)
-	answer, isKnown := s.answers[key]
-	if isKnown {
-		return answer
-	}
-	if s.answers == nil || len(s.answers) == maxRememberedAgents {
-		s.answers = map[uint64]bool{}
-	}
-	answer = s.test(id, name)
-	s.answers[key] = answer
-	return answer
 }

@@ -105,10 +105,12 @@ func (f *folder) titleOf(pieces ...*piece) string {
 	w := wordingOf(texts)
 	first, second := w.values[texts[0]], w.values[texts[1]]
 	others := strconv.Itoa(len(texts)-1) + " others"
+	areOnlyTwo := len(texts) == 2 && unread == 0
+	shareWords := w.start != "" || strings.TrimSuffix(w.end, ".") != ""
 	switch {
-	case len(texts) == 2 && unread == 0 && w.start+strings.TrimSuffix(w.end, ".") != "":
+	case areOnlyTwo && shareWords:
 		others = second
-	case len(texts) == 2 && unread == 0:
+	case areOnlyTwo:
 		return texts[0] + " · " + texts[1]
 	case len(texts) == 2:
 		others = "others"
@@ -196,12 +198,17 @@ func headline(steps []*piece, lead *piece) string {
 	case len(attacks) == 1:
 		what = "Possible attack"
 	}
-	where := hosts[len(hosts)-1]
-	if len(hosts) > 1 {
-		where = strings.Join(hosts[:len(hosts)-1], ", ") + " and " + where
+	return what + " on " + nameHosts(hosts) + ": " + lead.title
+}
+
+// nameHosts names one to three hosts, or else the first two and the number of the others.
+func nameHosts(hosts []string) string {
+	last := len(hosts) - 1
+	switch {
+	case len(hosts) == 1:
+		return hosts[0]
+	case len(hosts) <= 3:
+		return strings.Join(hosts[:last], ", ") + " and " + hosts[last]
 	}
-	if len(hosts) > 3 {
-		where = fmt.Sprintf("%s and %d other hosts", strings.Join(hosts[:2], ", "), len(hosts)-2)
-	}
-	return what + " on " + where + ": " + lead.title
+	return fmt.Sprintf("%s, %s and %d other hosts", hosts[0], hosts[1], len(hosts)-2)
 }

@@ -70,10 +70,16 @@ func (f *filter) doubtsAbout(id agent.ID, name agent.NameHash) doubts {
 	case isRemoved: // its groups are known
 	case cfg.IsFormer(id, name) && f.selectsHolder(id):
 		return formerHolder
-	case cfg.Removed.IsForgotten(id) && (len(f.members) > 0 || f.visible != nil && !f.visible(id, name)):
+	case cfg.Removed.IsForgotten(id) && f.needsGroupsOf(id, name):
 		return forgottenAgent
 	}
 	return 0
+}
+
+// needsGroupsOf reports whether an agent's groups could change the answer: the query names a group, or
+// the user may not read the agent without them.
+func (f *filter) needsGroupsOf(id agent.ID, name agent.NameHash) bool {
+	return len(f.members) > 0 || f.visible != nil && !f.visible(id, name)
 }
 
 // selectsHolder reports whether a limited user may read the latest holder of an id. For other users,
@@ -98,28 +104,11 @@ func (s *scanner) noteDoubts() {
 	}
 	b := s.block
 	for source := range b.Sources() {
-		news := s.doubtsOf(source) &^ s.foundDoubts()
+		news := s.knownDoubts.get(b, source, s.doubtsAbout) &^ s.foundDoubts()
 		if news != 0 && s.hasRowOf(source) {
 			s.doubts.Or(uint32(news))
 		}
 	}
-}
-
-// doubtsOf is doubtsAbout for a source of the current block. That is slow, so it remembers the answers.
-func (s *scanner) doubtsOf(source int) doubts {
-	id := s.block.Agent(source)
-	name := agent.HashName(string(s.block.Name(source)))
-	key := agentKey(id, name)
-	found, isKnown := s.knownDoubts[key]
-	if isKnown {
-		return found
-	}
-	if s.knownDoubts == nil || len(s.knownDoubts) == maxRememberedAgents {
-		s.knownDoubts = map[uint64]doubts{}
-	}
-	found = s.doubtsAbout(id, name)
-	s.knownDoubts[key] = found
-	return found
 }
 
 // hasRowOf reports whether a source of the current block has an alert in the period.
@@ -127,7 +116,10 @@ func (s *scanner) hasRowOf(source int) bool {
 	b := s.block
 	first, last := s.period()
 	for row := range b.Rows() {
-		if b.Source(row) == source && b.Kind(row) != alertindex.Damaged && first <= b.Time(row) && b.Time(row) <= last {
+		if b.Source(row) != source || b.Kind(row) == alertindex.Damaged {
+			continue
+		}
+		if t := b.Time(row); first <= t && t <= last {
 			return true
 		}
 	}

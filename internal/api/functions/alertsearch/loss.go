@@ -62,7 +62,7 @@ func (c Caveat) And(other Caveat) Caveat {
 	}
 	both := Caveat{Text: c.Text + " " + other.Text}
 	if !c.Until.IsZero() && !other.Until.IsZero() {
-		both.Until = slices.MaxFunc([]time.Time{c.Until, other.Until}, time.Time.Compare)
+		both.Until = later(c.Until, other.Until)
 	}
 	return both
 }

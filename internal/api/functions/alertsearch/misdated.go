@@ -117,7 +117,8 @@ func (r *round) unansweredSpells() []Spell {
 	query, _ := alertquery.Parse(r.Text)
 	return slices.DeleteFunc(slices.Clone(r.spells), func(s Spell) bool {
 		hasAnswered := slices.ContainsFunc(r.parts, func(p part) bool { return p.node.Name == s.Node && p.err == nil })
-		return hasAnswered && !s.HasLeft || !mayMatchOn(query, s.Node)
+		isChecked := hasAnswered && !s.HasLeft
+		return isChecked || !mayMatchOn(query, s.Node)
 	})
 }
 

@@ -180,7 +180,8 @@ func (j *job) foldGroups(ctx context.Context) nodeGroups {
 	r := briefReader{job: j, counted: counted, blocks: map[*memberBlock]bool{}, found: map[briefKey]*brief{}}
 	r.readGroups(ctx, out.List)
 	// A wider span would also cover a lost file that returns.
-	mayWiden := len(t.Lost) == 0 && len(j.misdated) == 0 && len(j.scan.all())+len(j.deleted.all()) == 0 && j.bucket == nil
+	hasAllFiles := len(t.Lost) == 0 && len(j.scan.all()) == 0 && len(j.deleted.all()) == 0
+	mayWiden := hasAllFiles && len(j.misdated) == 0 && j.bucket == nil
 	latest := make([]*Row, 0, len(out.List))
 	for i := range out.List {
 		g := &out.List[i].Group
@@ -289,7 +290,9 @@ func (r *briefReader) want(row *Row, block *memberBlock) {
 		return
 	}
 	needsBlock := block != nil && block.isPacked && !r.blocks[block]
-	if block != nil && r.lines >= maxBriefLines || needsBlock && len(r.blocks) >= maxBriefBlocks {
+	exceedsLines := block != nil && r.lines >= maxBriefLines
+	exceedsBlocks := needsBlock && len(r.blocks) >= maxBriefBlocks
+	if exceedsLines || exceedsBlocks {
 		return
 	}
 	if needsBlock {
@@ -301,10 +304,10 @@ func (r *briefReader) want(row *Row, block *memberBlock) {
 }
 
 func (r *briefReader) read(ctx context.Context) {
-	isPatient := r.bucket != nil || len(r.ofRule) == 0 // a file without an index is inflated again only for the examples
 	if len(r.pending) == 0 {
 		return
 	}
+	isPatient := r.bucket != nil || len(r.ofRule) == 0 // a file without an index is inflated again only for the examples
 	for _, row := range r.readRows(ctx, r.pending, isPatient) {
 		b := briefOf(row)
 		r.found[briefKeyOf(row)] = b

@@ -111,7 +111,8 @@ func roundAxis(first, last time.Time, limit int) axis {
 			step *= 2
 		}
 		a := axis{Start: first.Truncate(step).UnixMilli(), Step: step.Milliseconds()}
-		if a.Count = int((last.UnixMilli()-a.Start)/a.Step) + 1; a.Count <= limit || step > 5000*week {
+		a.Count = int((last.UnixMilli()-a.Start)/a.Step) + 1
+		if a.Count <= limit || step > 5000*week {
 			a.Count = min(a.Count, limit)
 			return a
 		}

@@ -31,7 +31,7 @@ type scanner struct {
 	isDamaged bool
 
 	isVisible   agentSet
-	knownDoubts map[uint64]doubts  // by agentKey
+	knownDoubts agentCache[doubts]
 	passes      []agentSet         // for each test that depends only on the agent
 	truths      []alertquery.Truth // by source or list
 	kinds       kindVerdicts
@@ -99,7 +99,10 @@ func (s *scanner) matchRows() error {
 		if truth == alertquery.No {
 			continue
 		}
-		if t := b.Time(row); t < first || t > last || s.visible != nil && !s.isVisible.has(b, b.Source(row)) {
+		if t := b.Time(row); t < first || t > last {
+			continue
+		}
+		if s.visible != nil && !s.isVisible.has(b, b.Source(row)) {
 			continue
 		}
 		if truth == alertquery.Maybe {

@@ -69,8 +69,11 @@ func settle(pieces []*piece) (kept []*piece, settled Settled) {
 		}
 	}
 	isOver := func(e *healthEvent) bool {
-		hasEnd := slices.ContainsFunc(ends[problem{e.Condition, e.Node}], func(end healthEvent) bool { return end.ends(e) })
-		return e.State == event.HealthEnded || e.State == event.HealthBegan && hasEnd || slices.Contains(pastConditions, e.Condition)
+		if e.State == event.HealthEnded || slices.Contains(pastConditions, e.Condition) {
+			return true
+		}
+		endsIt := func(end healthEvent) bool { return end.ends(e) }
+		return e.State == event.HealthBegan && slices.ContainsFunc(ends[problem{e.Condition, e.Node}], endsIt)
 	}
 	for _, p := range pieces {
 		if isFirstScanRule(p.Rule) && p.Level < High {

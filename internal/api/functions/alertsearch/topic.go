@@ -27,9 +27,7 @@ func tagsOf(values []alertquery.Value) (t tags) {
 	return t
 }
 
-func (t tags) hasGroup(names ...string) bool {
-	return slices.ContainsFunc(t.groups, func(group string) bool { return slices.Contains(names, group) })
-}
+func (t tags) hasGroup(names ...string) bool { return alerttopic.HasGroup(t.groups, names...) }
 
 func (t tags) hasTechnique(id string) bool {
 	return slices.ContainsFunc(t.techniques, func(technique string) bool { return strings.HasPrefix(technique, id) })

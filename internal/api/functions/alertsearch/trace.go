@@ -75,8 +75,13 @@ type tracer struct {
 }
 
 func newTracer(r *traceRequest) *tracer {
-	t := &tracer{wanted: map[party][]uint64{}, found: map[trace]period{}, counts: map[subject]int{}, crowded: map[subject]bool{}}
-	t.attacks = map[hostSlot]attackAlert{}
+	t := &tracer{
+		wanted:  map[party][]uint64{},
+		found:   map[trace]period{},
+		counts:  map[subject]int{},
+		crowded: map[subject]bool{},
+		attacks: map[hostSlot]attackAlert{},
+	}
 	for _, p := range r.Parties {
 		t.wanted[p] = nil
 		if !strings.Contains(p.Name, ":") { // an IPv6 address has several spellings

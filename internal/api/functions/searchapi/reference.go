@@ -83,7 +83,8 @@ func (s *Service) getByID(ctx context.Context, who alertsearch.User, r *Request,
 		if err != nil {
 			return nil, err
 		}
-		if i := slices.IndexFunc(events.Rows, func(e alertsearch.Row) bool { return len(found.Rows) == 0 || !isSameEvent(&e, &found.Rows[0]) }); i >= 0 {
+		isOther := func(e alertsearch.Row) bool { return len(found.Rows) == 0 || !isSameEvent(&e, &found.Rows[0]) }
+		if i := slices.IndexFunc(events.Rows, isOther); i >= 0 {
 			note := "An event in the archives has this id, and isn't shown. To see it, give its reference " + ReferenceOf(&events.Rows[i]) + ", or search the archives (--archives)."
 			if len(found.Rows) == 0 && a.Complete {
 				return nil, &Refusal{Status: http.StatusNotFound, Text: "No alert has this id. " + note}

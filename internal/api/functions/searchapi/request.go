@@ -73,11 +73,14 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	q = alertsearch.Query{Text: r.Query, Since: r.Since, Until: r.Until, Archives: r.Archives, State: r.State}
 	switch r.Operation {
 	case List:
-		q.Rows, q.JSON = r.Limit, true
+		q.Rows = r.Limit
+		q.JSON = true
 	case Counts:
-		q.Count, q.Bars = true, r.Intervals
+		q.Count = true
+		q.Bars = r.Intervals
 	case Top:
-		q.Top, q.Values = r.Fields, r.Limit
+		q.Top = r.Fields
+		q.Values = r.Limit
 		if len(q.Top) == 0 {
 			q.Top = []string{"rule"}
 		}
@@ -107,14 +110,8 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	if err != nil {
 		return q, fmt.Errorf("until: %w", err)
 	}
-	switch {
-	case q.Since != "":
-	case r.Operation == Inbox && (until.IsZero() || inbox.DefaultSince(q.State) == ""):
-		q.Since = inbox.DefaultSince(q.State)
-	case until.IsZero():
-		q.Since = defaultSince
-	default:
-		q.Since = time.UnixMilli(max(until.Add(-defaultPeriod).UnixMilli(), 0)).UTC().Format(time.RFC3339Nano)
+	if q.Since == "" {
+		q.Since = r.defaultStart(q.State, until)
 	}
 	if _, _, err := alertquery.Period(q.Since, "", q.Now); err != nil {
 		return q, fmt.Errorf("since: %w", err)
@@ -122,11 +119,26 @@ func (r *Request) query() (q alertsearch.Query, err error) {
 	return q, q.Validate()
 }
 
+// defaultStart returns the start of a period that has none, or "" for no limit. until is zero if the
+// period has no end either.
+func (r *Request) defaultStart(state inbox.State, until time.Time) string {
+	ofRows := inbox.DefaultSince(state)
+	switch {
+	case r.Operation == Inbox && (until.IsZero() || ofRows == ""):
+		return ofRows
+	case until.IsZero():
+		return defaultSince
+	}
+	start := max(until.Add(-defaultPeriod).UnixMilli(), 0)
+	return time.UnixMilli(start).UTC().Format(time.RFC3339Nano)
+}
+
 // continued returns the time from which r counts back, and the cursor for package alertsearch.
 func (r *Request) continued() (now time.Time, after string, err error) {
 	now = time.Now()
 	if r.Now != "" {
-		if now, err = time.Parse(time.RFC3339, r.Now); err != nil || now.Unix() <= 0 {
+		now, err = time.Parse(time.RFC3339, r.Now)
+		if err != nil || now.Unix() <= 0 {
 			return now, "", fmt.Errorf("now: %.60q isn't a time; copy the member now of an answer", r.Now)
 		}
 	}
