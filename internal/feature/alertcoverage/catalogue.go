@@ -137,13 +137,13 @@ type Catalogue struct {
 	listed  time.Time        // when relist last read the directories
 	ids     []dayfile.ID     // the keys of files, the oldest first
 	older   lastDigest
-	files   map[dayfile.ID]shelved
+	files   map[dayfile.ID]cachedFile
 	restore *Restore // may be nil
 	isFinal bool     // see Seal
 }
 
-// shelved is the result of reading a file. Key is 0 if it has no readable record.
-type shelved struct {
+// cachedFile is the result of reading a file. Key is 0 if it has no readable record.
+type cachedFile struct {
 	file
 	size             int64
 	changed, checked time.Time
@@ -152,17 +152,17 @@ type shelved struct {
 // NewCatalogue returns the Catalogue of a node that hasn't written any alert since its start. keepDays
 // returns the retention, or 0 if there is none.
 func NewCatalogue(home, node string, keepDays func() int) *Catalogue {
-	s := &Catalogue{
+	c := &Catalogue{
 		node:     node,
 		dir:      alertindex.Dir{Home: home},
 		keepDays: keepDays,
 		started:  time.Now(),
 		restore:  lastRestore(home, node),
 	}
-	if s.restore != nil {
-		s.restoredAt = s.restore.Restored.UnixMilli()
+	if c.restore != nil {
+		c.restoredAt = c.restore.Restored.UnixMilli()
 	}
-	return s
+	return c
 }
 
 func decode[T question | report](text []byte) (message T, err error) {
@@ -236,11 +236,11 @@ func (c *Catalogue) list(ctx context.Context) (files []file, err error) {
 }
 
 // read describes a file. An unreadable file keeps its last description, because searches report it.
-func (c *Catalogue) read(id dayfile.ID, last shelved) shelved {
+func (c *Catalogue) read(id dayfile.ID, last cachedFile) cachedFile {
 	last.checked = time.Now()
 	f, err := c.dir.Open(id)
 	if errors.Is(err, fs.ErrNotExist) {
-		return shelved{}
+		return cachedFile{}
 	} else if err != nil {
 		return last
 	}
@@ -251,7 +251,7 @@ func (c *Catalogue) read(id dayfile.ID, last shelved) shelved {
 
 	first, err := f.First()
 	if errors.Is(err, alertindex.ErrNoRecord) {
-		return shelved{checked: last.checked}
+		return cachedFile{checked: last.checked}
 	} else if err != nil {
 		return last
 	}
@@ -260,7 +260,7 @@ func (c *Catalogue) read(id dayfile.ID, last shelved) shelved {
 		year, month, day := id.Date().Date()
 		end.Time = time.Date(year, month, day+1, 0, 0, 0, 0, time.Local).UnixMilli() - 1
 	}
-	return shelved{
+	return cachedFile{
 		file:    file{Key: first.Sum, Day: id.Day, First: first.Time, Last: end},
 		size:    f.Stored,
 		changed: f.Changed,
@@ -307,10 +307,10 @@ func keptUntil(f *alertindex.File, earlier file) int64 {
 
 // HasAlertsBefore reports whether a home has an alert from before t.
 func HasAlertsBefore(home string, t time.Time) bool {
-	s := Catalogue{dir: alertindex.Dir{Home: home}}
-	listing, _ := s.dir.List() // it has the files that could be listed
+	c := Catalogue{dir: alertindex.Dir{Home: home}}
+	listing, _ := c.dir.List() // it has the files that could be listed
 	return slices.ContainsFunc(listing.Files, func(id dayfile.ID) bool {
-		f := s.read(id, shelved{})
+		f := c.read(id, cachedFile{})
 		return f.Key != 0 && f.First < t.UnixMilli()
 	})
 }
@@ -318,14 +318,14 @@ func HasAlertsBefore(home string, t time.Time) bool {
 // NewestAlert returns the latest time within a period at which a file of a home's alerts begins or
 // ends, or the zero time.
 func NewestAlert(home string, from, until time.Time) time.Time {
-	s := Catalogue{dir: alertindex.Dir{Home: home}}
-	listing, _ := s.dir.List() // it has the files that could be listed
+	c := Catalogue{dir: alertindex.Dir{Home: home}}
+	listing, _ := c.dir.List() // it has the files that could be listed
 	var newest int64
 	for _, id := range listing.Files {
 		if id.Day < dayfile.DayOf(from.Local()) || id.Day > dayfile.DayOf(until.Local()) {
 			continue
 		}
-		f := s.read(id, shelved{})
+		f := c.read(id, cachedFile{})
 		times := []int64{f.First}
 		if f.isEndKnown() {
 			times = append(times, f.Last.Time)

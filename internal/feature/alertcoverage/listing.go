@@ -14,7 +14,7 @@ import (
 // UseNotifier lets the Catalogue skip unchanged directories and files. Call it before the first use.
 func (c *Catalogue) UseNotifier(n *filewatch.Notifier) { c.watch = n.Watch() }
 
-// relist updates s.ids, and forgets the files that have gone. The caller holds s.mu.
+// relist updates c.ids, and forgets the files that have gone. The caller holds c.mu.
 func (c *Catalogue) relist() error {
 	if !c.watch.IsDue() && !c.isFinal {
 		return nil
@@ -29,7 +29,7 @@ func (c *Catalogue) relist() error {
 		c.watch.KeepPolling()
 		return err
 	}
-	present := make(map[dayfile.ID]shelved, len(listing.Files))
+	present := make(map[dayfile.ID]cachedFile, len(listing.Files))
 	for _, id := range listing.Files {
 		present[id] = c.files[id]
 	}

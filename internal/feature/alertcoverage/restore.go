@@ -42,7 +42,7 @@ func lastRestore(home, node string) *Restore {
 	return nil
 }
 
-// measureRestore sets Restore.Kept, once. The caller holds s.mu.
+// measureRestore sets Restore.Kept, once. The caller holds c.mu.
 func (c *Catalogue) measureRestore(files []file) {
 	if c.restore == nil || c.restore.Kept != 0 {
 		return

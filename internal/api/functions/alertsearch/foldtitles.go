@@ -78,7 +78,7 @@ func (p *piece) unread() int {
 
 // titleOf returns the title of some pieces of one rule. It names the most frequent value, and counts
 // the others: "The file /usr/bin/curl (and 11 others) was modified."
-func (f *folder) titleOf(pieces ...*piece) string {
+func (rb *rowBuilder) titleOf(pieces ...*piece) string {
 	alerts := map[string]int{}
 	unread := 0
 	for _, p := range pieces {
@@ -92,7 +92,7 @@ func (f *folder) titleOf(pieces ...*piece) string {
 		slices.SortStableFunc(texts, sensitiveFirst)
 	}
 	slices.SortStableFunc(texts, func(a, b string) int { return alerts[b] - alerts[a] })
-	switch ofRule := f.texts[pieces[0].Rule]; {
+	switch ofRule := rb.texts[pieces[0].Rule]; {
 	case len(texts) == 0 && pieces[0].Content.IsFixed && len(ofRule) == 1:
 		return sorted.Keys(ofRule)[0]
 	case len(texts) == 0:

@@ -47,7 +47,7 @@ type cut struct {
 	When     period   `json:"when"`
 	Incident int      `json:"incident"`
 
-	// isTentative is set if only a low alert links the host; see folder.confirmed. The nodes needn't know it.
+	// isTentative is set if only a low alert links the host; see rowBuilder.confirmed. The nodes needn't know it.
 	isTentative bool
 }
 
