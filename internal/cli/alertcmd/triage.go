@@ -84,6 +84,9 @@ func (f *triageFlags) act(e *command.Env, action inbox.Action, text string) erro
 	for _, sentence := range outcome.Skipped {
 		e.Note("testudo: skipped: %s", terminal.OneLine(sentence))
 	}
+	if strings.TrimSpace(text) != "" {
+		e.Note("testudo: your text was saved as a note on the skipped alerts")
+	}
 	return command.CodeError(command.ExitFailed)
 }
 
