@@ -1,8 +1,28 @@
-// Package alertcoverage remembers which node holds the alerts of which period, so that a search can
-// say when some of them are gone (docs/internals/search.md#lost-alerts).
+// Package alertcoverage remembers which node holds the alerts of which period, so that a search can say
+// when some of them are gone (docs/reference/search.md#gaps).
 //
-// Each node describes its files of alerts by their first and last records (catalogue.go). The master
-// asks for that in rounds (master.go), compares it with its record of the node (record.go), and
-// keeps the records in a table of the ledger (table.go). A file is known by its content, so a
-// loss ends when the file turns up again, on whichever node.
+// Each node describes its files of alerts by their first and last records (catalogue.go). The master asks
+// for that in rounds (master.go; docs/internals/extensions-alerts.md#reports-of-files-of-alerts), compares
+// it with its record of the node (record.go), and keeps the records in a table of the ledger (table.go;
+// docs/internals/formats-alerts.md#the-table-of-holdings). A round makes at most one commit, and none if
+// no file has changed.
+//
+// # Recognising a file
+//
+// The checksum of its first record identifies a file, whatever its name, node or compression. So a loss
+// ends when the file turns up again, on whichever node. A worker can't close another node's gap unless it
+// knows that checksum.
+//
+// If a file's last record has changed, the master asks whether the earlier one is still at its offset.
+// That finds a file that was cut and has grown again. Such a loss ends when a restore adds a file with
+// that record to the day.
+//
+// # A master without the ledger
+//
+// An elected master knows which nodes to expect from the tables "identity" and "shared-key", and from the
+// members of the election. A worker that an operator promotes by hand has no ledger. So the master sends
+// each worker a snapshot of the nodes and their losses, which a promoted worker takes over (snapshot.go).
+//
+// A restored master doesn't know the nodes that joined after its backup. Each worker therefore sends it
+// the snapshot that it last received.
 package alertcoverage

@@ -1,6 +1,6 @@
 // Package blockgzip writes gzip files of text whose blocks can be inflated one by one
-// (docs/internals/search.md#compressed-files). Such a file is one ordinary gzip member, so every
-// tool can read it and verify its checksum.
+// (docs/internals/formats-alerts.md#compressed-files-of-alerts). Such a file is one ordinary gzip
+// member, so every tool can read it and verify its checksum.
 package blockgzip
 
 import (

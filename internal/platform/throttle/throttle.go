@@ -1,4 +1,8 @@
 // Package throttle shares the processors between the analysis and other work.
+//
+// Priorities of threads can't protect the analysis, because a waiting thread would keep one of Go's
+// processors. So other work yields after each turn, and pauses by itself. Its share follows from its
+// Priority, and from the time that the analysis's workers take.
 package throttle
 
 import (

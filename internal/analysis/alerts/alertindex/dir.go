@@ -1,8 +1,3 @@
-// Package alertindex reads the JSON files of alerts and archives in blocks, and keeps an index
-// of these blocks (docs/internals/search.md#the-index).
-//
-// The index only makes reading faster. File.Rest reads whatever it doesn't cover, and Run
-// builds it again if it is deleted or damaged.
 package alertindex
 
 import (

@@ -12,7 +12,8 @@ import (
 const excerptOverhead = 64
 
 // ExcerptCache keeps the rows from some level on in memory, so that the searches for them needn't read the
-// index again (docs/internals/search.md#excerpts). It serves one Dir, and is safe for concurrent use.
+// index again. The overview, the inbox and the report need only these rows, but of any age. It serves one
+// Dir, and is safe for concurrent use.
 type ExcerptCache struct {
 	level, limit int
 

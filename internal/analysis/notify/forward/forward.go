@@ -1,9 +1,3 @@
-// Package forward delivers alerts to destinations such as mail addresses, programs and
-// syslog servers (docs/notifications.md).
-//
-// The files in logs/alerts are the queue. Each destination reads them at its own pace
-// and saves its position, so a slow destination holds up neither the analysis nor
-// another destination, and a restart loses nothing. For a crash, see [MarkSending] and [Mode].
 package forward
 
 import (

@@ -64,9 +64,11 @@ func (s *bucketScan) checkCutOff(ctx context.Context, f *bucketFolder, e alertbu
 	return err
 }
 
-// tailOf returns the period that a disk without a clean stop may have failed to upload. The store may have
-// been unreachable long before the crash, so the period lasts until a successor has begun: the node's next
-// disk, or else this node. If this node is older, nothing dates the crash, and the period ends with the next day.
+// tailOf returns the period that a disk without a clean stop may have failed to upload, as after the crash of
+// a previous cluster's node. The store may have been unreachable long before the crash, so the period lasts
+// until a successor has begun: until that node started with a new home, or else until this node first had a
+// bucket. If this node had one before the last upload, nothing dates the crash, and the period ends with the
+// next day.
 func (b *openBucket) tailOf(e alertbucket.Ending, reach alertbucket.Reach, days []int) period {
 	tail := period{reach.Settled + 1, e.Until}
 	if !e.IsLast() {

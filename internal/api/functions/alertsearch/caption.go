@@ -11,7 +11,7 @@ import (
 )
 
 // The index has no texts, so a node reads the lines of its first small groups to find what their
-// alerts share (docs/internals/search.md#titles-of-groups). These limits apply to one search.
+// alerts share. These limits apply to one search.
 const (
 	maxMembersOfRule  = 2000 // beyond this many matches, it notes no further places of a rule
 	maxMembers        = 50_000

@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/sorted"
 )
 
-// This file is the asking node's part of a search for the inbox's rows (docs/internals/inbox.md#rows).
+// This file is the asking node's part of a search for the inbox's rows.
 
 // MaxFoldedRows bounds Fold.Rows.
 const MaxFoldedRows = 1000

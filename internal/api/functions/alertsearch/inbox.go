@@ -12,7 +12,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 )
 
-// This file is the asking node's part of a search by the states of the inbox (docs/internals/inbox.md).
+// This file is the asking node's part of a search by the states of the inbox.
 
 // inboxView is the master's inbox at the start of a search.
 type inboxView struct {

@@ -10,7 +10,7 @@ import (
 	"testudo/internal/api/functions/inbox"
 )
 
-// This file is a node's part of a search by the states of the inbox (docs/internals/inbox.md).
+// This file is a node's part of a search by the states of the inbox.
 
 const (
 	// A group gets a span for each file. Beyond these limits, of one group and of all, it widens one instead.

@@ -12,8 +12,8 @@ import (
 	"testudo/internal/analysis/alerts/alertquery"
 )
 
-// This file is a node's part of finding incidents (docs/internals/inbox.md#incidents). It reads only
-// the index, unless that lacks an alert's values.
+// This file is a node's part of finding incidents. It reads only the index, unless that lacks an alert's
+// values.
 
 const (
 	// traceSlot is the time that one trace covers at most.

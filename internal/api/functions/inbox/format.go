@@ -21,7 +21,8 @@ import (
 	"testudo/internal/platform/statefile"
 )
 
-// This file has the formats of the ledger's table and of tickets (docs/internals/inbox.md#formats).
+// This file has the formats of the ledger's table and of tickets
+// (docs/internals/formats-alerts.md#the-table-of-the-inbox).
 
 const (
 	headKey   = "1/head" // the 1 is the format's version

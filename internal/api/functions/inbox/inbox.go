@@ -1,9 +1,3 @@
-// Package inbox remembers who has taken, closed or commented on which alerts
-// (docs/internals/inbox.md).
-//
-// The master's Store is a log of acts. A search gives each group of alerts a ticket, which says
-// exactly which alerts the user has seen, and an act names its groups by these tickets. Every node
-// has the GroupStates with which its searches tell closed alerts from open ones.
 package inbox
 
 import (
