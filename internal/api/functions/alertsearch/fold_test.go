@@ -382,7 +382,7 @@ func TestTitleOf(t *testing.T) {
 				p.Content.Texts[text]++
 			}
 		}
-		if got := newFolder([]*piece{p}).titleOf(p); got != want {
+		if got := newRowBuilder([]*piece{p}).titleOf(p); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
