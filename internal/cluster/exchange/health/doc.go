@@ -5,8 +5,8 @@
 //
 // # From a condition to the verdict
 //
-//	components ─────┐                                          ┌─► status, doctor, web UI
-//	node/selfcheck ─┴─► status.Board ─► Report ─► Assess ──────┴─► feature/healthalert ─► alert
+//	components ─────┐                                     ┌─► status, doctor, web UI
+//	node/selfcheck ─┴─► status.Board ─► Report ─► Assess ─┴─► feature/healthalert ─► alert
 //
 // Each node judges itself. A component raises a declared condition on the node's status.Board.
 // Package selfcheck adds disks, certificates, files of settings and readiness.
