@@ -147,7 +147,7 @@ func (h *Handler) silencedAlert(r *request, set *ruleset.Ruleset, p *silencePage
 }
 
 // read fills in the form, and returns the ticked values.
-func (p *silencePage) read(r *request, x *silencedraft.Exception) (chosen []silencedraft.Value) {
+func (p *silencePage) read(r *request, x *silencedraft.Silence) (chosen []silencedraft.Value) {
 	var keys []string
 	for _, v := range x.Values {
 		choice := silenceChoice{v, v.Suggested}

@@ -32,7 +32,7 @@ func (h *Handler) addSilence(r *request, p *silencePage, chosen []silencedraft.V
 }
 
 // uploadSilence saves the silence as an upload of rules, for a master that lacks POST /silences.
-func (h *Handler) uploadSilence(r *request, x *silencedraft.Exception, chosen []silencedraft.Value, note silencedraft.Note) (string, error) {
+func (h *Handler) uploadSilence(r *request, x *silencedraft.Silence, chosen []silencedraft.Value, note silencedraft.Note) (string, error) {
 	if !note.Expires.IsZero() {
 		return "", errcode.New(errcode.InvalidSilence, "it can’t expire, because the master runs Wazuh’s analysis")
 	}

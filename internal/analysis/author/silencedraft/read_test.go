@@ -11,7 +11,7 @@ import (
 )
 
 // checkReadsBack checks that Read understands a draft of the function silence.
-func checkReadsBack(t testing.TB, f File, x *Exception, chosen []Value) {
+func checkReadsBack(t testing.TB, f File, x *Silence, chosen []Value) {
 	t.Helper()
 	s, err := Read(f)
 	hasNote := s.Author == "ada" && strings.HasPrefix(s.Reason, "a </description> $(x)")

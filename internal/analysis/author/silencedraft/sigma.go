@@ -25,7 +25,7 @@ filter:
 `
 
 // filterFile names the file after its effect, so that the same filter isn't saved twice.
-func (x *Exception) filterFile(title, conditions string) File {
+func (x *Silence) filterFile(title, conditions string) File {
 	rules := strings.Join(x.filtered, ", ")
 	sum := sha256.Sum256([]byte(rules + conditions))
 	return File{fmt.Sprintf("%s%d_%x.yml", filePrefix, x.cause.Rule.ID, sum[:6]), fmt.Sprintf(filterForm, quoteYAML(title), rules, conditions)}
@@ -33,7 +33,7 @@ func (x *Exception) filterFile(title, conditions string) File {
 
 // prepareFilter finds the detections to filter. A filter can't name a correlation, so it names
 // those detections below it that match the event.
-func (x *Exception) prepareFilter() error {
+func (x *Silence) prepareFilter() error {
 	c := x.cause
 	x.Counts = c.Sigma.Correlation != nil
 	names := make([]string, 0, 2*len(c.Fields))
@@ -86,7 +86,7 @@ func (x *Exception) prepareFilter() error {
 }
 
 // affectSigma adds a filtered rule and the correlations above it.
-func (x *Exception) affectSigma(r *sigma.Rule) {
+func (x *Silence) affectSigma(r *sigma.Rule) {
 	if !r.NoLog {
 		x.affect(&r.Rule, r.File)
 	}

@@ -41,8 +41,8 @@ type Affected struct {
 	File string
 }
 
-// Exception holds the choices for silencing one alert.
-type Exception struct {
+// Silence holds the choices for silencing one alert.
+type Silence struct {
 	Values   []Value
 	Affected []Affected
 	Counts   bool // the rule fires after several events, of which the silence tests only the last
@@ -59,8 +59,8 @@ type File struct{ Name, Text string }
 
 // New returns the choices for an alert whose cause has been explained with the given rules. It
 // fails if no silence could work.
-func New(rules *ruleset.Ruleset, c *explain.Cause) (*Exception, error) {
-	x := &Exception{cause: c, rules: rules}
+func New(rules *ruleset.Ruleset, c *explain.Cause) (*Silence, error) {
+	x := &Silence{cause: c, rules: rules}
 	var err error
 	switch {
 	case c.Event.ForwardedRule != 0:
@@ -111,7 +111,7 @@ type Note struct {
 
 // Draft returns the file of a silence for events that have all the chosen values. id is that of
 // the new XML rule, from NextID; a Sigma filter has none.
-func (x *Exception) Draft(chosen []Value, n Note, id int) (File, error) {
+func (x *Silence) Draft(chosen []Value, n Note, id int) (File, error) {
 	if len(chosen) == 0 {
 		return File{}, errors.New("tick at least one value; to turn a rule off for all events, overwrite or exclude it")
 	}
@@ -142,7 +142,7 @@ const maxClaims = 100
 
 // Save stores the silence as a new file, and returns its name. create must fail with fs.ErrExist
 // rather than overwrite a file, so that the name of a file claims its rule's id.
-func (x *Exception) Save(chosen []Value, n Note, create func(File) error) (name string, _ error) {
+func (x *Silence) Save(chosen []Value, n Note, create func(File) error) (name string, _ error) {
 	id := 0
 	for range maxClaims {
 		id = x.NextID(id)

@@ -104,7 +104,7 @@ func alerts(t testing.TB, set *ruleset.Ruleset, messages ...string) (lines []str
 	return lines
 }
 
-func prepare(t testing.TB, set *ruleset.Ruleset, line string) *Exception {
+func prepare(t testing.TB, set *ruleset.Ruleset, line string) *Silence {
 	t.Helper()
 	cause, err := explain.Alert(set, line)
 	check.Must(t, err)
@@ -114,7 +114,7 @@ func prepare(t testing.TB, set *ruleset.Ruleset, line string) *Exception {
 }
 
 // silence returns the ruleset with a silence for the named values, or else the suggested ones.
-func silence(t testing.TB, x *Exception, keys ...string) *ruleset.Ruleset {
+func silence(t testing.TB, x *Silence, keys ...string) *ruleset.Ruleset {
 	t.Helper()
 	chosen := slices.DeleteFunc(slices.Clone(x.Values), func(v Value) bool { return !slices.Contains(keys, v.Key) && (keys != nil || !v.Suggested) })
 	f, err := x.Draft(chosen, Note{Reason: "a </description> $(x) 'reason'\n---\n\\", Author: "ada"}, x.NextID(0))
@@ -138,7 +138,7 @@ func process(commandLine string) string {
 	return "f:[001] (web) any->EventChannel:" + text
 }
 
-func TestException(t *testing.T) {
+func TestSilence(t *testing.T) {
 	const home, commandLine = "192.0.2.7", `"C:\a.exe" /x *.txt &amp;&amp; b  `
 	one := func(message string) []string { return []string{message} }
 	thrice := func(message string) []string { return []string{message, message, message} }
@@ -274,7 +274,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-func TestException_HealthAlert(t *testing.T) {
+func TestSilence_HealthAlert(t *testing.T) {
 	down := func(node string) string {
 		return string(event.Health{State: event.HealthBegan, Severity: "critical", Node: node, Summary: node + ": The node is down"}.Message())
 	}

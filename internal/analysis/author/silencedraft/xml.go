@@ -40,7 +40,7 @@ const ruleForm = `<group name="` + ruleset.SilenceGroup + `,">
 
 // AvoidIDsOf keeps the silence from taking the id of a silence among the given files. A late request
 // to undo that silence would otherwise hit this one.
-func (x *Exception) AvoidIDsOf(files []string) {
+func (x *Silence) AvoidIDsOf(files []string) {
 	for _, file := range files {
 		var id int
 		if _, err := fmt.Sscanf(path.Base(file), filePrefix+"%d.xml", &id); err == nil {
@@ -51,7 +51,7 @@ func (x *Exception) AvoidIDsOf(files []string) {
 
 // NextID returns the lowest id for a silence that is above the given one, isn't avoided and belongs
 // to no loaded rule, or 0 if none is left.
-func (x *Exception) NextID(after int) int {
+func (x *Silence) NextID(after int) int {
 	taken := map[int]bool{}
 	for _, id := range x.avoided {
 		taken[id] = true
@@ -72,11 +72,11 @@ func (x *Exception) NextID(after int) int {
 var lookalikes = strings.NewReplacer("<", "‹", ">", "›", "$", "＄")
 
 // ruleFile names the file after the id. So if two users take the same id, the second upload fails.
-func (x *Exception) ruleFile(title, conditions string, id int) File {
+func (x *Silence) ruleFile(title, conditions string, id int) File {
 	return File{fmt.Sprint(filePrefix, id, ".xml"), fmt.Sprintf(ruleForm, id, x.cause.XML.ID, conditions, lookalikes.Replace(title))}
 }
 
-func (x *Exception) prepareRule() error {
+func (x *Silence) prepareRule() error {
 	c := x.cause
 	if name := path.Base(c.XML.File); name >= filePrefix {
 		return fmt.Errorf("a silence would be loaded before its rule in %s; give that file a name that sorts before %s", name, filePrefix)
@@ -123,14 +123,14 @@ func (x *Exception) prepareRule() error {
 	return nil
 }
 
-func (x *Exception) affect(r *event.Rule, file string) {
+func (x *Silence) affect(r *event.Rule, file string) {
 	if r.ID != x.cause.Rule.ID && !slices.Contains(x.Affected, Affected{r, file}) {
 		x.Affected = append(x.Affected, Affected{r, file})
 	}
 }
 
 // affectLateChildren adds those children of the silenced rule that are tried after the silence.
-func (x *Exception) affectLateChildren(nodes []*rule.Node, areChildren bool) {
+func (x *Silence) affectLateChildren(nodes []*rule.Node, areChildren bool) {
 	for _, n := range nodes {
 		if areChildren && n.Rule.IsTriedLast() {
 			x.affect(&n.Rule.Rule, n.Rule.File)
@@ -141,7 +141,7 @@ func (x *Exception) affectLateChildren(nodes []*rule.Node, areChildren bool) {
 
 // addOrigin adds the agent, or the place from which a node itself got the event, and the host that has
 // written the line. An agent is recognised by the location, because any log can claim a host name.
-func (x *Exception) addOrigin() {
+func (x *Silence) addOrigin() {
 	a, e := x.cause.Recorded, x.cause.Event
 	x.Values = append(x.Values, senderValue(a, e))
 	v, hasHost := hostValue(a, e)
@@ -212,7 +212,7 @@ var nextWord = lazyregexp.New(`^[^\pL\pN]*[\pL\pN]*`)
 
 // testInLog makes v usable if the decoders take its field from the log's start. The pattern is
 // anchored, so the same text elsewhere in a log, such as in a command, doesn't satisfy it.
-func (x *Exception) testInLog(v *Value, f explain.Field) {
+func (x *Silence) testInLog(v *Value, f explain.Field) {
 	c, log := x.cause, x.cause.Event.Log
 	if !c.IsReplayable() || !strings.HasSuffix(*c.Log, log) {
 		return

@@ -98,7 +98,7 @@ func (a *API) checkNewSilence(draft silencedraft.File) error {
 }
 
 // choicesFor returns the choices for silencing an alert, if the user may read the alert and its rule.
-func (a *API) choicesFor(ctx context.Context, c *dapi.Call, reference string) (*silencedraft.Exception, error) {
+func (a *API) choicesFor(ctx context.Context, c *dapi.Call, reference string) (*silencedraft.Silence, error) {
 	set := a.cfg.Rules()
 	if set == nil {
 		return nil, errcode.New(errcode.MasterNeeded, "it doesn't analyse events itself, or hasn't loaded a ruleset yet")
