@@ -69,7 +69,8 @@ func (c *Block) Validate() error {
 	if err := block.CheckReason(c.Reason); err != nil {
 		return fmt.Errorf("--reason: %w", err)
 	}
-	if len(c.Agent) == 0 && c.Group == "" && !c.All || slices.Contains(c.Agent, "") {
+	hasTarget := len(c.Agent) > 0 || c.Group != "" || c.All
+	if !hasTarget || slices.Contains(c.Agent, "") {
 		return errors.New("say where to block it: with --agent AGENT, --group GROUP or --all")
 	}
 	return nil

@@ -85,7 +85,10 @@ func (m *Master) getBlocks(ctx context.Context, c *dapi.Call, a listArgs) (resul
 		all = slices.DeleteFunc(all, func(r record) bool { return ip.IsValid() && r.IP != ip || !v.isVisible(&r) })
 		list := block.List{Blocks: []block.Block{}, Total: len(all)}
 		all = all[min(page.Offset, len(all)):]
-		for i := range min(cmp.Or(page.Limit, len(all)), len(all)) {
+		if page.Limit > 0 {
+			all = all[:min(page.Limit, len(all))]
+		}
+		for i := range all {
 			b := v.show(&all[i])
 			b.Agents = nil
 			list.Blocks = append(list.Blocks, b)
@@ -136,7 +139,9 @@ func (m *Master) liftBlock(ctx context.Context, c *dapi.Call, a liftArgs) (resul
 			return nil, rbac.Denied(agentResource)
 		}
 		if r.State == block.Active {
-			r.State, r.Until, r.LiftedBy = block.Lifted, wallTime(), authorOf(c, a.Author)
+			r.State = block.Lifted
+			r.Until = wallTime()
+			r.LiftedBy = authorOf(c, a.Author)
 			err = m.change(ctx, r)
 		}
 		return m.viewer(c.Permissions).show(&r), err
@@ -240,7 +245,8 @@ func (m *Master) aim(r *record, v *viewer, q block.Request) (err error) {
 		r.Agents, err = v.named(q.Agents)
 		return err
 	}
-	r.Group, r.All = q.Group, q.All
+	r.Group = q.Group
+	r.All = q.All
 	hosts, _, isOpen := v.scope(r)
 	if isOpen && q.Group != "" {
 		return m.checkGroup(q.Group)
@@ -248,7 +254,9 @@ func (m *Master) aim(r *record, v *viewer, q block.Request) (err error) {
 	if isOpen {
 		return nil
 	}
-	r.Group, r.All, r.Agents = "", false, map[agent.ID]string{}
+	r.Group = ""
+	r.All = false
+	r.Agents = map[agent.ID]string{}
 	for _, h := range hosts {
 		if v.mayBlock(h) {
 			r.Agents[h.ID] = h.Name

@@ -99,21 +99,25 @@ func (h *holding) apply(r block.Report, now time.Time) {
 	h.Timer = h.Order.Last.Add(h.Order.Timeout)
 	switch {
 	case r.Result == block.AddFailed:
-		h.Proof, h.Failure = proof{}, r.Detail
+		h.Proof = proof{}
+		h.Failure = r.Detail
 	case r.Result == block.Added:
 		h.Proof = proof{Since: now, Until: h.Order.ends(), Session: h.Order.Session}
 		h.Failure = ""
 	case h.Proof != proof{}:
-		h.Proof.Until, h.Proof.Session = h.Order.ends(), h.Order.Session
+		h.Proof.Until = h.Order.ends()
+		h.Proof.Session = h.Order.Session
 	default:
 		h.IsDoubtful = true
 	}
 }
 
 func (h *holding) applyRefusal(why string) {
-	h.Refusal, h.RefusedIn = why, h.Order.Session
+	h.Refusal = why
+	h.RefusedIn = h.Order.Session
 	if h.Proof == (proof{}) { // a lift would block the address for a moment
-		h.Order, h.Timer = order{}, time.Time{}
+		h.Order = order{}
+		h.Timer = time.Time{}
 	}
 }
 
@@ -125,8 +129,10 @@ func (h *holding) applyDelete(r block.Report, now time.Time) {
 	}
 	h.Proof = proof{}
 	if h.Order.IsAnswered { // otherwise the agent has yet to run the order
-		h.Order, h.IsDoubtful = order{}, false
-		h.Timer, h.Deleted = time.Time{}, now
+		h.Order = order{}
+		h.IsDoubtful = false
+		h.Timer = time.Time{}
+		h.Deleted = now
 	}
 }
 
@@ -136,8 +142,10 @@ func (h *holding) followClock(now time.Time) {
 		return
 	}
 	h.Timer = now.Add(h.Timer.Sub(h.Order.Last))
-	h.Order.First, h.Order.Last = now, now
-	h.Order.Session, h.Proof.Session = "", ""
+	h.Order.First = now
+	h.Order.Last = now
+	h.Order.Session = ""
+	h.Proof.Session = ""
 }
 
 // timeoutFor returns the longest timeout that doesn't outlast the remaining time by more than overshoot.
@@ -153,9 +161,11 @@ func timeoutFor(remaining time.Duration) time.Duration {
 
 // toBlock returns the timeout of the command that an agent needs to block the address until a time, or 0 for none.
 func (h *holding) toBlock(until, now time.Time, session string) time.Duration {
-	o, timeout := &h.Order, timeoutFor(until.Sub(now))
+	o := &h.Order
+	timeout := timeoutFor(until.Sub(now))
+	mustLiftFirst := h.IsDoubtful && (!o.isLift() || o.Session == session)
 	switch {
-	case h.RefusedIn == session, h.IsDoubtful && (!o.isLift() || o.Session == session):
+	case h.RefusedIn == session, mustLiftFirst:
 		return h.toLift(now, session)
 	case o.Session != session, o.isLift(), o.needsRetry(now):
 		return timeout
@@ -191,7 +201,8 @@ func (h *holding) send(timeout time.Duration, now time.Time, node, session strin
 	if o.IsAnswered || o.Timeout != timeout || o.Session != session {
 		*o = order{Tag: max(rand.Uint32(), 1), Timeout: timeout, Session: session, First: now} //nolint:gosec // the tag is no secret
 	}
-	o.Node, o.Last = node, now
+	o.Node = node
+	o.Last = now
 	o.Tries++
 	if ends := now.Add(timeout); !o.isLift() && ends.After(h.Timer) {
 		h.Timer = ends
@@ -203,7 +214,9 @@ func (h *holding) send(timeout time.Duration, now time.Time, node, session strin
 // retry makes an agent without a proof try again.
 func (h *holding) retry() {
 	if h.Proof == (proof{}) {
-		h.Failure, h.RefusedIn, h.Order.Session = "", "", ""
+		h.Failure = ""
+		h.RefusedIn = ""
+		h.Order.Session = ""
 	}
 }
 

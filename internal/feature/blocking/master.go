@@ -70,7 +70,8 @@ func (m *Master) Run(ctx context.Context) error {
 			}
 			return err
 		})
-		if err != nil && ctx.Err() == nil && !errors.Is(err, ledger.ErrDeposed) && !errors.Is(err, ledger.ErrUnreadable) {
+		isExpected := ctx.Err() != nil || errors.Is(err, ledger.ErrDeposed) || errors.Is(err, ledger.ErrUnreadable)
+		if err != nil && !isExpected {
 			m.failures.Fail(m.Log, slog.LevelWarn, "Can't renew or lift the blocks of addresses; the master keeps trying.", slog.Any("error", err))
 		}
 	}

@@ -201,7 +201,8 @@ func (n *Node) watch(ids []agent.ID) {
 			agents[id] = new(watched)
 		}
 	}
-	n.agents, n.asked = agents, time.Now()
+	n.agents = agents
+	n.asked = time.Now()
 }
 
 // Tap returns an input that passes all events on to next, and reads the agents' answers among them. It works

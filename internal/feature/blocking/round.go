@@ -85,7 +85,8 @@ func (m *Master) round(ctx context.Context) error {
 	for node, a := range answers {
 		m.saved[node] = a.End
 	}
-	m.fleet, m.began = f, began
+	m.fleet = f
+	m.began = began
 	if len(commands) > 0 {
 		_, gaps = m.ask(context.WithoutCancel(ctx), f, commands)
 		for _, gap := range gaps {
@@ -127,7 +128,9 @@ const maxSession = 64
 
 // take notes the nodes' answers. A node speaks only for the agents that the database has at it.
 func (f *fleet) take(answers map[string]answer, gaps []fanout.Gap) {
-	f.sessions, f.gaps, f.portless = map[agent.ID]string{}, map[string]fanout.Gap{}, map[string]bool{}
+	f.sessions = map[agent.ID]string{}
+	f.gaps = map[string]fanout.Gap{}
+	f.portless = map[string]bool{}
 	for _, gap := range gaps {
 		f.gaps[gap.Node] = gap
 	}
@@ -150,10 +153,14 @@ func (m *Master) endBlocks(ctx context.Context) {
 		case !now.Before(r.Until):
 			r.State = block.Expired
 		case why != "":
-			r.State, r.Until, r.LiftedBecause = block.Lifted, now, why
+			r.State = block.Lifted
+			r.Until = now
+			r.LiftedBecause = why
 			m.Log.Info("Lifted the block of " + r.IP.String() + ", because " + why + ".")
 		case r.Created.After(now.Add(clockSlack)): // the clock has gone back, which must not add its error to the block
-			r.Created, r.Until = now, now.Add(r.Until.Sub(r.Created))
+			length := r.Until.Sub(r.Created)
+			r.Created = now
+			r.Until = now.Add(length)
 		default:
 			continue
 		}
@@ -217,13 +224,18 @@ func (s *state) plan(f *fleet, wanted map[place]time.Time, now time.Time) map[st
 	for p := range wanted {
 		host := f.byID[p.agent]
 		_, exists := s.holdings[p]
-		if !exists && f.sessions[p.agent] != "" && f.whyUnable(host, p.ip) == "" && len(s.holdings) < maxHoldings {
+		if exists || len(s.holdings) >= maxHoldings {
+			continue
+		}
+		if f.sessions[p.agent] != "" && f.whyUnable(host, p.ip) == "" {
 			s.putHolding(holding{Agent: p.agent, Name: host.Name, IP: p.ip})
 		}
 	}
-	commands, counts := map[string][]command{}, map[agent.ID]int{}
+	commands := map[string][]command{}
+	counts := map[agent.ID]int{}
 	for p, h := range s.holdings {
-		host, session := f.byID[p.agent], f.sessions[p.agent]
+		host := f.byID[p.agent]
+		session := f.sessions[p.agent]
 		h.followClock(now)
 		if session == "" { // it isn't connected
 			s.putHolding(h)
@@ -254,7 +266,8 @@ func (s *state) forget(f *fleet, wanted map[place]time.Time, now time.Time) {
 		} else if h.Leftover != "" {
 			keepUntil = h.Deleted.Add(keepUnconfirmed)
 		}
-		if host == nil || host.Name != h.Name || !isWanted && now.After(keepUntil) {
+		isRemoved := host == nil || host.Name != h.Name
+		if isRemoved || !isWanted && now.After(keepUntil) {
 			s.deleteHolding(p)
 		}
 	}

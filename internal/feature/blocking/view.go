@@ -70,9 +70,11 @@ func (m *Master) viewer(p rbac.Permissions) *viewer {
 
 // scope returns the user's agents that a block is for. isWhole is false if the block also has others, or may get them.
 func (v *viewer) scope(r *record) (hosts []*agentapi.Host, isWhole, mayLift bool) {
-	isWhole, mayLift = true, true
+	isWhole = true
+	mayLift = true
 	if r.Agents == nil {
-		isWhole, mayLift = v.sees(newcomer(r.Group)), v.mayBlock(newcomer(r.Group))
+		isWhole = v.sees(newcomer(r.Group))
+		mayLift = v.mayBlock(newcomer(r.Group))
 	}
 	for i := range v.fleet.hosts {
 		h := &v.fleet.hosts[i]
@@ -118,7 +120,8 @@ func (v *viewer) show(r *record) block.Block {
 		Counts:        map[block.Outcome]int{},
 	}
 	if isWhole { // the reason may name other agents
-		b.Group, b.Reason = r.Group, r.Reason
+		b.Group = r.Group
+		b.Reason = r.Reason
 	}
 	rivals := slices.DeleteFunc(slices.Clone(v.active), func(other record) bool { return other.IP != r.IP })
 	for _, h := range hosts {
@@ -147,15 +150,20 @@ func (v *viewer) whileActive(a *block.Agent, r *record, h *agentapi.Host) {
 	gap, hasGap := v.fleet.gaps[h.Node]
 	switch why := v.fleet.whyUnable(h, r.IP); {
 	case why != "":
-		a.Outcome, a.Detail = block.Skipped, why
+		a.Outcome = block.Skipped
+		a.Detail = why
 	case session == "" && hasGap && h.IsActive:
-		a.Outcome, a.Detail = block.Disconnected, "Its node "+h.Node+" gives no answer: "+gap.Detail
+		a.Outcome = block.Disconnected
+		a.Detail = "Its node " + h.Node + " gives no answer: " + gap.Detail
 	case session == "" && held.Proof != proof{}:
-		a.Outcome, a.Detail = block.Disconnected, "It had confirmed, but a restart ends its blocks. It gets the block again when it connects"
+		a.Outcome = block.Disconnected
+		a.Detail = "It had confirmed, but a restart ends its blocks. It gets the block again when it connects"
 	case session == "":
-		a.Outcome, a.Detail = block.Disconnected, "It gets the block when it connects"
+		a.Outcome = block.Disconnected
+		a.Detail = "It gets the block when it connects"
 	case !exists && len(v.state.holdings) >= maxHoldings:
-		a.Outcome, a.Detail = block.Skipped, "The agents have "+strconv.Itoa(maxHoldings)+" blocks in total; lift some"
+		a.Outcome = block.Skipped
+		a.Detail = "The agents have " + strconv.Itoa(maxHoldings) + " blocks in total; lift some"
 	default:
 		a.Outcome, a.Detail = held.whileActive(v.now, session)
 	}

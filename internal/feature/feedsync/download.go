@@ -1,7 +1,6 @@
 package feedsync
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,7 +79,10 @@ func (s *Supplier) download(ctx context.Context, o origin, needed []feed.Name, f
 	case err != nil:
 		return errors.Join(err, s.Store.holdBack(v.present, needed))
 	}
-	return cmp.Or(s.Store.saveReceipt(o, h, needed), partErr)
+	if err := s.Store.saveReceipt(o, h, needed); err != nil {
+		return err
+	}
+	return partErr
 }
 
 // runSecond tries the publisher's second address after the first has failed.

@@ -115,8 +115,11 @@ func (a *Answer) admit(infos []feed.Info, refusals []feed.Refusal) (admitted []f
 
 // asRefusal returns the error of an import, or nil.
 func (f faults) asRefusal() error {
-	if _, isFileError := errors.AsType[*fs.PathError](f); len(f) == 0 || len(f) == 1 && isFileError {
-		return f.orNil()
+	if len(f) == 0 {
+		return nil
+	}
+	if _, isFileError := errors.AsType[*fs.PathError](f); isFileError && len(f) == 1 {
+		return f
 	}
 	reasons := make([]string, len(f)) // all of them, because the operator has named each file
 	for i, err := range f {

@@ -6,8 +6,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -248,10 +248,19 @@ func (m *Master) confirm(ctx context.Context) (outdated []string, gaps []fanout.
 				return "", fanout.ErrAbsent
 			}
 			err := p.awaitRound(ctx)
-			return *cmp.Or(p.outdated.Load(), new("")), err
+			if sentence := p.outdated.Load(); sentence != nil {
+				return *sentence, err
+			}
+			return "", err
 		},
 	})
-	return slices.DeleteFunc(slices.Sorted(maps.Values(sentences)), func(s string) bool { return s == "" }), gaps
+	for _, sentence := range sentences {
+		if sentence != "" {
+			outdated = append(outdated, sentence)
+		}
+	}
+	sort.Strings(outdated)
+	return outdated, gaps
 }
 
 // awaitRound asks for a new round with a worker, and returns its outcome.

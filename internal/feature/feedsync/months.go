@@ -55,7 +55,9 @@ func (a *attempt) fetchMonths(ctx context.Context) haul {
 			h.inputs = append(h.inputs, input)
 		}
 	}
-	h.isUnchanged = len(h.inputs) == 1 && indexInput.Err == nil && installed.Digest != "" && len(installed.Held) == 0
+	hasOnlyIndex := len(h.inputs) == 1 && indexInput.Err == nil
+	isInstalledInFull := installed.Digest != "" && len(installed.Held) == 0
+	h.isUnchanged = hasOnlyIndex && isInstalledInFull
 	return h
 }
 

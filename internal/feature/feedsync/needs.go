@@ -67,7 +67,8 @@ func (n needs) missingOf(v *view, o origin) (subjects []string) {
 	}
 	awaited := n.awaited(v, o)
 	for _, name := range n.of(o) {
-		if v.isLost(name) || v.isRemoved(name) || v.mayDownload() && slices.Contains(awaited, name) {
+		awaitsDownload := v.mayDownload() && slices.Contains(awaited, name)
+		if v.isLost(name) || v.isRemoved(name) || awaitsDownload {
 			subjects = append(subjects, string(name))
 		}
 	}

@@ -65,7 +65,10 @@ func (o origin) follow(link string) (origin, error) {
 func (a *attempt) listParts(ctx context.Context, outage *outage) ([]part, error) {
 	parts, err := a.list(a.origin.release, func(link string) ([]byte, error) {
 		document, err := a.origin.follow(link)
-		if err = cmp.Or(err, outage.err()); err != nil {
+		if err != nil {
+			return nil, err
+		}
+		if err := outage.err(); err != nil {
 			return nil, err
 		}
 		var text bytes.Buffer

@@ -34,12 +34,13 @@ func NewWhiteList(entries []string) (w *WhiteList, invalid []error) {
 // pattern.
 func (w *WhiteList) allow(entry string) error {
 	networks, err := match.ParseNetworks(entry)
+	looksLikeIPv4 := strings.Trim(entry, "0123456789./") == "" && strings.Count(entry, ".") >= 3 && !strings.HasSuffix(entry, ".")
 	if err == nil && entry != "any" {
 		w.networks = append(w.networks, networks)
 		if !strings.Contains(entry, ":") {
 			return nil
 		}
-	} else if strings.Trim(entry, "0123456789./") == "" && strings.Count(entry, ".") >= 3 && !strings.HasSuffix(entry, ".") {
+	} else if looksLikeIPv4 {
 		return err
 	}
 	pattern, err := match.Compile(match.OSMatch, entry)

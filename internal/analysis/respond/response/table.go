@@ -64,7 +64,8 @@ func newTable(a *config.Analysis, log *slog.Logger) *table {
 		if d.command, ok = a.Command(r.Command); !ok {
 			continue
 		}
-		d.blocks, d.mayBlock = guard.Blocks(d.command.Executable), guard.MayBlock(d.command.Executable)
+		d.blocks = guard.Blocks(d.command.Executable)
+		d.mayBlock = guard.MayBlock(d.command.Executable)
 		if r.RulesGroup != "" {
 			var err error
 			if d.groups, err = match.Compile(match.OSRegex, r.RulesGroup); err != nil {

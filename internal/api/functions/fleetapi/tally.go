@@ -52,7 +52,8 @@ func (a *API) tally(ctx context.Context, c *dapi.Call, s subject, query Query, v
 	err := a.inquire(ctx, c, s, query, func(in *inquiry) error {
 		err := in.walk(ctx, agentapi.Range{}, func(h *host) bool {
 			isKnown := h.whyLacking == ""
-			visit(h, Tally{Record: h.record, IsKnown: isKnown, IsWhole: isKnown && len(h.notes) == 0 && h.uncoveredCount == 0})
+			isWhole := isKnown && len(h.notes) == 0 && h.uncoveredCount == 0
+			visit(h, Tally{Record: h.record, IsKnown: isKnown, IsWhole: isWhole})
 			return true
 		})
 		coverage = in.finish()
