@@ -132,12 +132,20 @@ type Feed struct {
 	Published time.Time `json:"published"`
 	AgeDays   int       `json:"age_days"`
 	IsOld     bool      `json:"old"`
+
+	isHeldBack bool // see feed.Hold; clients read that in the answer's notes
 }
 
 // FeedAt describes a feed at the time now.
 func FeedAt(now time.Time, info *feed.Info, isOld bool) Feed {
 	age := max(0, now.Sub(info.Published))
-	return Feed{Name: info.Name, Published: info.Published, AgeDays: int(age / day), IsOld: isOld}
+	return Feed{
+		Name:       info.Name,
+		Published:  info.Published,
+		AgeDays:    int(age / day),
+		IsOld:      isOld,
+		isHeldBack: len(info.Held) > 0,
+	}
 }
 
 // Hosts supplies the facts of the agents of all nodes.

@@ -2,6 +2,7 @@ package fleetapi
 
 import (
 	"context"
+	"slices"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/functions/agentapi"
@@ -76,10 +77,11 @@ func (c *Coverage) Faults() (faults []string) {
 			faults = append(faults, note)
 		}
 	}
-	for _, f := range c.Feeds {
-		if f.IsOld {
-			return append(faults, "A feed is outdated, so newer CVEs are missing.")
-		}
+	if slices.ContainsFunc(c.Feeds, func(f Feed) bool { return f.IsOld }) {
+		faults = append(faults, "A feed is outdated, so newer CVEs are missing.")
+	}
+	if slices.ContainsFunc(c.Feeds, func(f Feed) bool { return f.isHeldBack }) {
+		faults = append(faults, "A feed is held back, so CVEs may be missing; 'testudo vulnerabilities feeds' says why.")
 	}
 	return faults
 }
