@@ -206,7 +206,7 @@ func (m *Master) addBlock(ctx context.Context, c *dapi.Call, a addArgs) (result.
 		return nil, errcode.New(errcode.AddressNotBlocked, r.IP.String()+" can't be blocked, because "+why)
 	}
 	return m.serve(ctx, c, func(v *viewer) (any, error) {
-		if err := m.aim(&r, v, a.Request); err != nil {
+		if err := m.setTargets(&r, v, a.Request); err != nil {
 			return nil, err
 		}
 		hosts, _, _ := v.scope(&r)
@@ -214,9 +214,9 @@ func (m *Master) addBlock(ctx context.Context, c *dapi.Call, a addArgs) (result.
 			return nil, err
 		}
 		for _, h := range hosts {
-			if held, exists := m.state.holdings[place{h.ID, r.IP}]; exists {
+			if held, exists := m.state.agentBlocks[agentAddress{h.ID, r.IP}]; exists {
 				held.retry()
-				m.state.putHolding(held)
+				m.state.putAgentBlock(held)
 			}
 		}
 		err := m.change(ctx, r)
@@ -238,9 +238,9 @@ func (m *Master) whyProtected(ctx context.Context, ip netip.Addr, client string)
 	return ""
 }
 
-// aim sets the agents of a block. A group or all agents stand for their present and future members only if the
+// setTargets sets the agents of a block. A group or all agents stand for their present and future members only if the
 // user may block on all of these. Otherwise they stand for the present members on which the user may.
-func (m *Master) aim(r *record, v *viewer, q block.Request) (err error) {
+func (m *Master) setTargets(r *record, v *viewer, q block.Request) (err error) {
 	if len(q.Agents) > 0 {
 		r.Agents, err = v.named(q.Agents)
 		return err
@@ -318,8 +318,8 @@ func (m *Master) checkRoom(v *viewer, ip netip.Addr, hosts []*agentapi.Host) err
 		why = "etc/shared/ar.conf on the master lacks the commands for it; Testudo writes them only while it analyses the events itself"
 	case len(v.active) >= maxActive:
 		why = fmt.Sprintf("%d blocks are active; lift some", maxActive)
-	case len(m.state.holdings)+len(hosts) > maxHoldings:
-		why = fmt.Sprintf("the agents may have %d blocks in total; lift some, or choose fewer agents", maxHoldings)
+	case len(m.state.agentBlocks)+len(hosts) > maxAgentBlocks:
+		why = fmt.Sprintf("the agents may have %d blocks in total; lift some, or choose fewer agents", maxAgentBlocks)
 	default:
 		return nil
 	}

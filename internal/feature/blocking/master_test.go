@@ -48,7 +48,7 @@ func TestBlock_LastsItsTimeWithoutAGap(t *testing.T) {
 				}
 				w.pass(keepDeleted + moment)
 				if !w.master.state.isIdle() {
-					t.Errorf("the master isn't idle: %+v", w.master.state.holdings)
+					t.Errorf("the master isn't idle: %+v", w.master.state.agentBlocks)
 				}
 			}, "web")
 		})
@@ -245,12 +245,12 @@ func TestBlock_AClockThatGoesBackDoesNotProlongIt(t *testing.T) {
 		const year = 365 * 24 * time.Hour
 		id := w.block("15m")
 		w.pass(moment)
-		r, h := w.master.state.blocks[id], w.holding(w.machines[0])
+		r, h := w.master.state.blocks[id], w.agentBlock(w.machines[0])
 		for _, stamp := range []*time.Time{&r.Created, &r.Until, &h.Timer, &h.Order.First, &h.Order.Last, &h.Proof.Until} {
 			*stamp = stamp.Add(year)
 		}
 		w.master.state.putBlock(r)
-		w.master.state.putHolding(h)
+		w.master.state.putAgentBlock(h)
 		w.pass(14 * time.Minute)
 		w.want(id, "active: 1 confirmed")
 		w.pass(2 * time.Minute)
@@ -353,17 +353,17 @@ func TestUserOfOneGroup(t *testing.T) {
 
 func TestNode_SpeaksOnlyForItsAgents(t *testing.T) {
 	ip, s := netip.MustParseAddr(intruder), newState(nil)
-	h := holding{Agent: 1, IP: ip}
+	h := agentBlock{Agent: 1, IP: ip}
 	sent := h.send(time.Hour, time.Now(), "a", "s")
-	s.putHolding(h)
+	s.putAgentBlock(h)
 	f := &fleet{
 		byID:    map[agent.ID]*agentapi.Host{1: {ID: 1, Presence: agentapi.Presence{Node: "a"}}},
 		watched: map[string][]agent.ID{"a": {1}, "b": {2}},
 	}
 	f.take(map[string]answer{"b": {Sessions: map[agent.ID]string{1: "s"}}}, []fanout.Gap{})
 	s.apply(f, "b", []report{{1, block.Report{IP: ip, Result: block.Added, Tag: sent.Tag}}}, time.Now())
-	if len(f.sessions) > 0 || s.holdings[h.place()].Proof != (proof{}) {
-		t.Errorf("another node has spoken for the agent: %v, %+v", f.sessions, s.holdings)
+	if len(f.sessions) > 0 || s.agentBlocks[h.address()].Proof != (proof{}) {
+		t.Errorf("another node has spoken for the agent: %v, %+v", f.sessions, s.agentBlocks)
 	}
 }
 

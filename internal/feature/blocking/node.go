@@ -154,7 +154,7 @@ func (n *Node) deliver(ctx context.Context, commands []command) error {
 			targets[c.IP] = append(targets[c.IP], c.Agent)
 		}
 	}
-	refusals := map[place]string{}
+	refusals := map[agentAddress]string{}
 	for ip, ids := range targets {
 		protected := n.guard.WhyProtected(ctx, ip.String())
 		owners, err := n.guard.Owners(ctx, ids, ip.String())
@@ -162,13 +162,13 @@ func (n *Node) deliver(ctx context.Context, commands []command) error {
 			return fmt.Errorf("look up the agents' own addresses: %w", err)
 		}
 		for _, id := range ids {
-			refusals[place{id, ip}] = cmp.Or(protected, owners[id])
+			refusals[agentAddress{id, ip}] = cmp.Or(protected, owners[id])
 		}
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, c := range commands {
-		if why := refusals[place{c.Agent, c.IP}]; why != "" {
+		if why := refusals[agentAddress{c.Agent, c.IP}]; why != "" {
 			n.keep(c.Agent, block.Report{IP: c.IP, Result: block.Refused, Tag: c.Tag, Detail: why})
 		} else {
 			_ = n.Port.Send(c.Agent.String(), c.Message()) // the master repeats a command without an answer

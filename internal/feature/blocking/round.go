@@ -172,14 +172,14 @@ func (m *Master) endBlocks(ctx context.Context) {
 }
 
 // wanted returns until when each agent must block each address.
-func (s *state) wanted(hosts []agentapi.Host) map[place]time.Time {
-	wanted := map[place]time.Time{}
+func (s *state) wanted(hosts []agentapi.Host) map[agentAddress]time.Time {
+	wanted := map[agentAddress]time.Time{}
 	for _, r := range s.blocks {
 		if r.State != block.Active {
 			continue
 		}
 		for i := range hosts {
-			if p := (place{hosts[i].ID, r.IP}); r.covers(&hosts[i]) && r.Until.After(wanted[p]) {
+			if p := (agentAddress{hosts[i].ID, r.IP}); r.covers(&hosts[i]) && r.Until.After(wanted[p]) {
 				wanted[p] = r.Until
 			}
 		}
@@ -188,12 +188,12 @@ func (s *state) wanted(hosts []agentapi.Host) map[place]time.Time {
 }
 
 // watched returns the agents of each node that have or need a block.
-func (s *state) watched(f *fleet, wanted map[place]time.Time) map[string][]agent.ID {
+func (s *state) watched(f *fleet, wanted map[agentAddress]time.Time) map[string][]agent.ID {
 	isWatched := map[agent.ID]bool{}
 	for p := range wanted {
 		isWatched[p.agent] = true
 	}
-	for p, h := range s.holdings {
+	for p, h := range s.agentBlocks {
 		isWatched[p.agent] = isWatched[p.agent] || !h.Timer.IsZero()
 	}
 	byNode := map[string][]agent.ID{}
@@ -208,37 +208,37 @@ func (s *state) watched(f *fleet, wanted map[place]time.Time) map[string][]agent
 // apply takes a node's reports about the agents that are at it, or that got their command through it.
 func (s *state) apply(f *fleet, node string, reports []report, now time.Time) {
 	for _, r := range reports {
-		h, exists := s.holdings[place{r.Agent, r.IP}]
+		h, exists := s.agentBlocks[agentAddress{r.Agent, r.IP}]
 		host := f.byID[r.Agent]
 		if exists && host != nil && (host.Node == node || h.Order.Node == node) {
 			r.Detail = block.Shorten(r.Detail)
 			h.apply(r.Report, now)
-			s.putHolding(h)
+			s.putAgentBlock(h)
 		}
 	}
 }
 
 // plan notes the commands that are due, and returns them by node. Those beyond the bounds wait for the next round.
-func (s *state) plan(f *fleet, wanted map[place]time.Time, now time.Time) map[string][]command {
+func (s *state) plan(f *fleet, wanted map[agentAddress]time.Time, now time.Time) map[string][]command {
 	s.forget(f, wanted, now)
 	for p := range wanted {
 		host := f.byID[p.agent]
-		_, exists := s.holdings[p]
-		if exists || len(s.holdings) >= maxHoldings {
+		_, exists := s.agentBlocks[p]
+		if exists || len(s.agentBlocks) >= maxAgentBlocks {
 			continue
 		}
 		if f.sessions[p.agent] != "" && f.whyUnable(host, p.ip) == "" {
-			s.putHolding(holding{Agent: p.agent, Name: host.Name, IP: p.ip})
+			s.putAgentBlock(agentBlock{Agent: p.agent, Name: host.Name, IP: p.ip})
 		}
 	}
 	commands := map[string][]command{}
 	counts := map[agent.ID]int{}
-	for p, h := range s.holdings {
+	for p, h := range s.agentBlocks {
 		host := f.byID[p.agent]
 		session := f.sessions[p.agent]
 		h.followClock(now)
 		if session == "" { // it isn't connected
-			s.putHolding(h)
+			s.putAgentBlock(h)
 			continue
 		}
 		timeout := h.toLift(now, session)
@@ -250,14 +250,14 @@ func (s *state) plan(f *fleet, wanted map[place]time.Time, now time.Time) map[st
 			commands[host.Node] = append(commands[host.Node], command{p.agent, h.send(timeout, now, host.Node, session)})
 			counts[p.agent]++
 		}
-		s.putHolding(h)
+		s.putAgentBlock(h)
 	}
 	return commands
 }
 
-// forget deletes the holdings of removed agents, and those that have long ended.
-func (s *state) forget(f *fleet, wanted map[place]time.Time, now time.Time) {
-	for p, h := range s.holdings {
+// forget deletes the blocks of removed agents, and the blocks that agents have ended long ago.
+func (s *state) forget(f *fleet, wanted map[agentAddress]time.Time, now time.Time) {
+	for p, h := range s.agentBlocks {
 		host := f.byID[p.agent]
 		_, isWanted := wanted[p]
 		keepUntil := h.Deleted.Add(keepDeleted)
@@ -268,7 +268,7 @@ func (s *state) forget(f *fleet, wanted map[place]time.Time, now time.Time) {
 		}
 		isRemoved := host == nil || host.Name != h.Name
 		if isRemoved || !isWanted && now.After(keepUntil) {
-			s.deleteHolding(p)
+			s.deleteAgentBlock(p)
 		}
 	}
 }

@@ -23,15 +23,15 @@ const version = 1
 
 // Bounds of the table.
 const (
-	maxActive   = 500
-	maxEnded    = 500
-	maxHoldings = 100_000
+	maxActive      = 500
+	maxEnded       = 500
+	maxAgentBlocks = 100_000
 )
 
-// The keys of the table are blockPrefix and a block's id, or holdingPrefix, an agent's id, a slash and an address.
+// The keys of the table are blockPrefix and a block's id, or agentPrefix, an agent's id, a slash and an address.
 const (
-	blockPrefix   = "block/"
-	holdingPrefix = "agent/"
+	blockPrefix = "block/"
+	agentPrefix = "agent/"
 )
 
 // Table holds the blocks, and what each agent has answered. A restore keeps it, because going back would
@@ -65,8 +65,8 @@ func checkRecord(key string, value []byte) error {
 	switch {
 	case strings.HasPrefix(key, blockPrefix):
 		return ledger.IsJSON[record](key, value)
-	case strings.HasPrefix(key, holdingPrefix):
-		return ledger.IsJSON[holding](key, value)
+	case strings.HasPrefix(key, agentPrefix):
+		return ledger.IsJSON[agentBlock](key, value)
 	}
 	return errors.New("its key is unknown")
 }
@@ -102,30 +102,30 @@ func (r *record) covers(h *agentapi.Host) bool {
 	return r.All || slices.Contains(h.Groups, r.Group)
 }
 
-// place is one address on one agent.
-type place struct {
+// agentAddress is one address on one agent.
+type agentAddress struct {
 	agent agent.ID
 	ip    netip.Addr
 }
 
-func (p place) key() string { return holdingPrefix + p.agent.String() + "/" + p.ip.String() }
+func (p agentAddress) key() string { return agentPrefix + p.agent.String() + "/" + p.ip.String() }
 
 // state is the table in memory.
 type state struct {
-	blocks   map[string]record
-	holdings map[place]holding
-	unsaved  map[string]any // by key; nil deletes
+	blocks      map[string]record
+	agentBlocks map[agentAddress]agentBlock
+	unsaved     map[string]any // by key; nil deletes
 }
 
 func newState(records ledger.Records) *state {
-	s := &state{blocks: map[string]record{}, holdings: map[place]holding{}, unsaved: map[string]any{}}
+	s := &state{blocks: map[string]record{}, agentBlocks: map[agentAddress]agentBlock{}, unsaved: map[string]any{}}
 	for key, value := range records { // checkRecord has passed them
 		var r record
-		var h holding
+		var h agentBlock
 		if strings.HasPrefix(key, blockPrefix) && json.Unmarshal(value, &r) == nil {
 			s.blocks[r.ID] = r
 		} else if json.Unmarshal(value, &h) == nil {
-			s.holdings[h.place()] = h
+			s.agentBlocks[h.address()] = h
 		}
 	}
 	return s
@@ -142,16 +142,16 @@ func (s *state) deleteBlock(id string) {
 	s.unsaved[blockPrefix+id] = nil
 }
 
-func (s *state) putHolding(h holding) {
+func (s *state) putAgentBlock(h agentBlock) {
 	h.Version = version
-	if s.holdings[h.place()] != h {
-		s.holdings[h.place()] = h
-		s.unsaved[h.place().key()] = h
+	if s.agentBlocks[h.address()] != h {
+		s.agentBlocks[h.address()] = h
+		s.unsaved[h.address().key()] = h
 	}
 }
 
-func (s *state) deleteHolding(p place) {
-	delete(s.holdings, p)
+func (s *state) deleteAgentBlock(p agentAddress) {
+	delete(s.agentBlocks, p)
 	s.unsaved[p.key()] = nil
 }
 
@@ -204,5 +204,5 @@ func (s *state) isIdle() bool {
 			return false
 		}
 	}
-	return len(s.holdings) == 0
+	return len(s.agentBlocks) == 0
 }

@@ -145,7 +145,7 @@ func (v *viewer) show(r *record) block.Block {
 
 // whileActive sets an agent's outcome of an active block.
 func (v *viewer) whileActive(a *block.Agent, r *record, h *agentapi.Host) {
-	held, exists := v.state.holdings[place{h.ID, r.IP}]
+	held, exists := v.state.agentBlocks[agentAddress{h.ID, r.IP}]
 	session := v.fleet.sessions[h.ID]
 	gap, hasGap := v.fleet.gaps[h.Node]
 	switch why := v.fleet.whyUnable(h, r.IP); {
@@ -161,9 +161,9 @@ func (v *viewer) whileActive(a *block.Agent, r *record, h *agentapi.Host) {
 	case session == "":
 		a.Outcome = block.Disconnected
 		a.Detail = "It gets the block when it connects"
-	case !exists && len(v.state.holdings) >= maxHoldings:
+	case !exists && len(v.state.agentBlocks) >= maxAgentBlocks:
 		a.Outcome = block.Skipped
-		a.Detail = "The agents have " + strconv.Itoa(maxHoldings) + " blocks in total; lift some"
+		a.Detail = "The agents have " + strconv.Itoa(maxAgentBlocks) + " blocks in total; lift some"
 	default:
 		a.Outcome, a.Detail = held.whileActive(v.now, session)
 	}
@@ -175,7 +175,7 @@ func (v *viewer) whileActive(a *block.Agent, r *record, h *agentapi.Host) {
 // afterEnd sets an agent's outcome of an ended block. It returns false if the agent never got the block, or
 // has long ended it.
 func (v *viewer) afterEnd(a *block.Agent, r *record, h *agentapi.Host) bool {
-	held := v.state.holdings[place{h.ID, r.IP}]
+	held := v.state.agentBlocks[agentAddress{h.ID, r.IP}]
 	if held.Timer.IsZero() && held.Deleted.IsZero() {
 		return false
 	}

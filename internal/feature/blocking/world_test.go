@@ -283,6 +283,6 @@ func (w *world) want(id, want string) {
 	}
 }
 
-func (w *world) holding(m *machine) holding {
-	return w.master.state.holdings[place{m.host.ID, netip.MustParseAddr(intruder)}]
+func (w *world) agentBlock(m *machine) agentBlock {
+	return w.master.state.agentBlocks[agentAddress{m.host.ID, netip.MustParseAddr(intruder)}]
 }

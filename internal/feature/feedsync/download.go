@@ -44,8 +44,8 @@ type attempt struct {
 	previous *feed.Set
 }
 
-// haul is the outcome of an attempt's requests.
-type haul struct {
+// fetched is the outcome of an attempt's requests.
+type fetched struct {
 	inputs      []feed.Input // also those that have failed
 	isUnchanged bool         // the installed files are those that the inputs would give
 	guessed     []string     // months that needn't exist
@@ -70,7 +70,7 @@ func (s *Supplier) download(ctx context.Context, o origin, needed []feed.Name, f
 
 	h, partErr, err := a.run(ctx)
 	if err != nil && o.second != "" && ctx.Err() == nil {
-		h = haul{} // the first address must not get the second one's validators
+		h = fetched{} // the first address must not get the second one's validators
 		err = a.runSecond(ctx, err)
 	}
 	switch {
@@ -96,7 +96,7 @@ func (a attempt) runSecond(ctx context.Context, firstErr error) error {
 }
 
 // run returns partErr for the months, streams and releases that it has left out, and err if nothing is renewed.
-func (a *attempt) run(ctx context.Context) (h haul, partErr, err error) {
+func (a *attempt) run(ctx context.Context) (h fetched, partErr, err error) {
 	defer a.Store.discard(a.dir)
 	switch {
 	case a.origin.kind == feed.Windows:
@@ -107,7 +107,7 @@ func (a *attempt) run(ctx context.Context) (h haul, partErr, err error) {
 		h, err = a.fetchWhole(ctx)
 	}
 	if err != nil {
-		return haul{}, nil, err
+		return fetched{}, nil, err
 	}
 
 	var faults faults
@@ -121,20 +121,20 @@ func (a *attempt) run(ctx context.Context) (h haul, partErr, err error) {
 	}
 	infos, refusals, err := a.compile(ctx, h.inputs)
 	if err != nil {
-		return haul{}, nil, err
+		return fetched{}, nil, err
 	}
 	for _, r := range refusals {
 		switch {
 		case r.Input.Err != nil, slices.Contains(h.guessed, r.Part):
 		case r.Part == "" && a.origin.release != "":
-			return haul{}, nil, r.Err // the release's other files would lack its records
+			return fetched{}, nil, r.Err // the release's other files would lack its records
 		default:
 			faults = append(faults, r.Err)
 			h.parts = nil // the next attempt must read it again
 		}
 	}
 	if len(infos) == 0 && len(faults) > 0 {
-		return haul{}, nil, faults
+		return fetched{}, nil, faults
 	}
 	refused, err := a.install(infos)
 	for _, reason := range refused {
@@ -144,11 +144,11 @@ func (a *attempt) run(ctx context.Context) (h haul, partErr, err error) {
 }
 
 // fetchWhole downloads a feed that is one file.
-func (a *attempt) fetchWhole(ctx context.Context) (haul, error) {
+func (a *attempt) fetchWhole(ctx context.Context) (fetched, error) {
 	name := path.Join(a.dir, "download")
 	result, err := a.fetch(ctx, a.origin, name, a.last.Version)
 	input := feed.Input{Path: a.Store.path(name), Label: "the answer of " + a.origin.server()}
-	return haul{inputs: []feed.Input{input}, isUnchanged: result.IsUnchanged, version: result.Version}, err
+	return fetched{inputs: []feed.Input{input}, isUnchanged: result.IsUnchanged, version: result.Version}, err
 }
 
 func (a *attempt) compiledDir() string { return path.Join(a.dir, "compiled") }
@@ -185,7 +185,7 @@ func (a *attempt) install(infos []feed.Info) (refused []string, err error) {
 	return a.Store.accept(batch{dir: a.compiledDir(), names: names, source: a.origin.server(), force: a.force})
 }
 
-func (s *Store) saveReceipt(o origin, h haul, needed []feed.Name) error {
+func (s *Store) saveReceipt(o origin, h fetched, needed []feed.Name) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	v := s.viewLocked()

@@ -20,9 +20,9 @@ import (
 const monthPause = time.Second // between two requests to Microsoft
 
 // fetchMonths downloads Microsoft's index, its changed months, and the months that it may have left out.
-func (a *attempt) fetchMonths(ctx context.Context) haul {
+func (a *attempt) fetchMonths(ctx context.Context) fetched {
 	index, indexInput := a.fetchIndex(ctx)
-	h := haul{inputs: []feed.Input{indexInput}, parts: map[string]download.Version{}}
+	h := fetched{inputs: []feed.Input{indexInput}, parts: map[string]download.Version{}}
 	var outage outage
 	outage.note(indexInput.Err, true)
 	installed, _ := a.previous.Info(feed.Name(feed.Windows))

@@ -84,15 +84,15 @@ func (a *attempt) listParts(ctx context.Context, outage *outage) ([]part, error)
 }
 
 // fetchParts downloads the files of the origin's release. It fails if one fails that isn't a stream.
-func (a *attempt) fetchParts(ctx context.Context) (haul, error) {
+func (a *attempt) fetchParts(ctx context.Context) (fetched, error) {
 	var outage outage
 	parts, err := a.listParts(ctx, &outage)
 	if err != nil {
-		return haul{}, err
+		return fetched{}, err
 	}
 	h, unchanged, err := a.fetchChanged(ctx, parts, a.last.Parts, &outage)
 	if err != nil {
-		return haul{}, err
+		return fetched{}, err
 	}
 	hasNew := slices.ContainsFunc(h.inputs, func(input feed.Input) bool { return input.Err == nil && !unchanged[input.Path] })
 	h.isUnchanged = !hasNew && maps.Equal(h.parts, a.last.Parts)
@@ -106,8 +106,8 @@ func (a *attempt) fetchParts(ctx context.Context) (haul, error) {
 // fetchChanged downloads the parts that lack the known validators, and returns the paths of the others.
 func (a *attempt) fetchChanged(
 	ctx context.Context, parts []part, known map[string]download.Version, outage *outage,
-) (haul, map[string]bool, error) {
-	h := haul{parts: map[string]download.Version{}}
+) (fetched, map[string]bool, error) {
+	h := fetched{parts: map[string]download.Version{}}
 	unchanged := map[string]bool{}
 	for i, p := range parts {
 		name := path.Join(a.dir, strconv.Itoa(i))
@@ -121,7 +121,7 @@ func (a *attempt) fetchChanged(
 
 		switch {
 		case err != nil && p.stream == "":
-			return haul{}, nil, err
+			return fetched{}, nil, err
 		case err != nil:
 			h.parts[p.stream] = download.Version{} // so that the next attempt knows of the failure
 		default:

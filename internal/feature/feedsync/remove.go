@@ -81,7 +81,7 @@ func (s *Store) remove(names []feed.Name) (Editions, error) {
 		}
 		tombstones[name] = tombstone
 	}
-	return tombstones, s.buryLocked(tombstones)
+	return tombstones, s.applyTombstonesLocked(tombstones)
 }
 
 // adoptRemovals applies another node's tombstones, as far as they are later than this node's editions.
@@ -93,13 +93,13 @@ func (s *Store) adoptRemovals(offered Editions) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.openLocked()
-	return s.buryLocked(tombstones.laterThan(s.record.Editions.with(s.record.Removed)))
+	return s.applyTombstonesLocked(tombstones.laterThan(s.record.Editions.with(s.record.Removed)))
 }
 
 func (e Edition) isTombstone() bool { return e.Digest == "" && !e.Forced.IsZero() }
 
-// buryLocked replaces files by tombstones. After a power cut midway, a file only counts as lost.
-func (s *Store) buryLocked(tombstones Editions) error {
+// applyTombstonesLocked replaces files by tombstones. After a power cut midway, a file only counts as lost.
+func (s *Store) applyTombstonesLocked(tombstones Editions) error {
 	if len(tombstones) == 0 {
 		return nil
 	}

@@ -108,7 +108,7 @@ func (g *Guard) WhyProtected(ctx context.Context, source string) string {
 	return g.WhyNeeded(ctx, source)
 }
 
-// WhyNeeded is like WhyProtected, but ignores the list of trusted addresses.
+// WhyNeeded is like WhyProtected, but only for nodes, trusted proxies and name servers.
 func (g *Guard) WhyNeeded(ctx context.Context, source string) string {
 	address, isAddress := ParseAddress(source)
 	if !isAddress || g.c.Machine == nil {

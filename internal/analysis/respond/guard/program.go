@@ -15,8 +15,8 @@ var (
 		"firewall-drop", "default-firewall-drop", "firewalld-drop", "host-deny", "ip-customblock", "ipfw", "ipfw_mac",
 		"netsh", "npf", "pf", "route-null",
 	}
-	// bystanders never act against an address.
-	bystanders = []string{"disable-account", "kaspersky", "ossec-slack", "restart", "restart-ossec", "restart-wazuh", "wazuh-slack"}
+	// nonBlockers never act against an address.
+	nonBlockers = []string{"disable-account", "kaspersky", "ossec-slack", "restart", "restart-ossec", "restart-wazuh", "wazuh-slack"}
 )
 
 // programName returns a program's name without what varies between systems and releases.
@@ -29,7 +29,7 @@ func programName(program string) string {
 func Blocks(program string) bool { return slices.Contains(blockers, programName(program)) }
 
 // MayBlock is like Blocks, but is also true for a program that Wazuh doesn't ship.
-func MayBlock(program string) bool { return !slices.Contains(bystanders, programName(program)) }
+func MayBlock(program string) bool { return !slices.Contains(nonBlockers, programName(program)) }
 
 // Targets returns the texts in an alert's JSON object that a program could take for the address to
 // block. It reads names as agents do: the first one, in any letter case.

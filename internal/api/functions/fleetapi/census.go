@@ -23,8 +23,8 @@ const (
 type census struct {
 	selects func(*finding.Uncovered) bool
 
-	byValue map[*finding.Uncovered]*holding // nil for a package that isn't selected
-	byName  map[uncoveredName]*holding
+	byValue map[*finding.Uncovered]*packageCount // nil for a package that isn't selected
+	byName  map[uncoveredName]*packageCount
 	origins map[string]*tally
 	agents  tally
 }
@@ -35,8 +35,8 @@ type uncoveredName struct {
 	isKernel, isLeftover bool
 }
 
-// holding counts the agents of one uncovered package.
-type holding struct {
+// packageCount holds the agents and versions of one uncovered package.
+type packageCount struct {
 	uncoveredName
 	tally
 	ofOrigin   *tally   // the agents with any package of the origin
@@ -47,8 +47,8 @@ type holding struct {
 func newCensus(selects func(*finding.Uncovered) bool) *census {
 	return &census{
 		selects: selects,
-		byValue: map[*finding.Uncovered]*holding{},
-		byName:  map[uncoveredName]*holding{},
+		byValue: map[*finding.Uncovered]*packageCount{},
+		byName:  map[uncoveredName]*packageCount{},
 		origins: map[string]*tally{},
 	}
 }
@@ -58,7 +58,7 @@ func (c *census) add(h *host) (packages int) {
 	for _, u := range h.uncovered {
 		p, isKnown := c.byValue[u]
 		if !isKnown {
-			p = c.holdingOf(u)
+			p = c.countOf(u)
 			c.byValue[u] = p
 		}
 		if p == nil || !p.add(h) {
@@ -74,7 +74,7 @@ func (c *census) add(h *host) (packages int) {
 	return packages
 }
 
-func (c *census) holdingOf(u *finding.Uncovered) *holding {
+func (c *census) countOf(u *finding.Uncovered) *packageCount {
 	if !c.selects(u) {
 		return nil
 	}
@@ -111,7 +111,7 @@ func (c *census) rows() []UncoveredPackage {
 // summary counts all packages and their agents. Its examples come from as many origins as possible.
 func (c *census) summary() *Uncovered {
 	u := &Uncovered{Packages: len(c.byName), Agents: c.agents.agents, Examples: []Example{}}
-	var firsts, others []*holding
+	var firsts, others []*packageCount
 	hasExample := map[string]bool{}
 	for _, p := range slices.SortedFunc(maps.Values(c.byName), compareExamples) {
 		if hasExample[p.origin] {
@@ -129,7 +129,7 @@ func (c *census) summary() *Uncovered {
 
 // compareExamples puts kernels first, and then common packages, so that one agent can't displace
 // those of all others. A short name is usually a product's main package.
-func compareExamples(a, b *holding) int {
+func compareExamples(a, b *packageCount) int {
 	return cmp.Or(
 		oneIf(b.isKernel)-oneIf(a.isKernel),
 		b.agents-a.agents,

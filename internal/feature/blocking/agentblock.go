@@ -23,7 +23,7 @@ const (
 	timerSlack = 3 * time.Second
 )
 
-// order is the latest command for a holding. The zero value means that there is none.
+// order is the latest command for an agentBlock. The zero value means that there is none.
 type order struct {
 	Tag        uint32        `json:"tag"`
 	Timeout    time.Duration `json:"timeout"`
@@ -52,9 +52,9 @@ type proof struct {
 	Session string    `json:"session"` // in a later one, the agent may have restarted
 }
 
-// holding is what the master knows about one address on one agent, whichever blocks name it
+// agentBlock is what the master knows about one address on one agent, whichever blocks name it
 // (docs/internals/blocks.md#commands).
-type holding struct {
+type agentBlock struct {
 	Version int        `json:"version"`
 	Agent   agent.ID   `json:"agent"`
 	Name    string     `json:"name"`
@@ -77,10 +77,10 @@ type holding struct {
 	Leftover string `json:"leftover,omitempty"`
 }
 
-func (h *holding) place() place { return place{h.Agent, h.IP} }
+func (h *agentBlock) address() agentAddress { return agentAddress{h.Agent, h.IP} }
 
 // apply takes an agent's report.
-func (h *holding) apply(r block.Report, now time.Time) {
+func (h *agentBlock) apply(r block.Report, now time.Time) {
 	if r.Result == block.Deleted || r.Result == block.DeleteFailed {
 		h.applyDelete(r, now)
 		return
@@ -112,7 +112,7 @@ func (h *holding) apply(r block.Report, now time.Time) {
 	}
 }
 
-func (h *holding) applyRefusal(why string) {
+func (h *agentBlock) applyRefusal(why string) {
 	h.Refusal = why
 	h.RefusedIn = h.Order.Session
 	if h.Proof == (proof{}) { // a lift would block the address for a moment
@@ -121,7 +121,7 @@ func (h *holding) applyRefusal(why string) {
 	}
 }
 
-func (h *holding) applyDelete(r block.Report, now time.Time) {
+func (h *agentBlock) applyDelete(r block.Report, now time.Time) {
 	if r.Result == block.Deleted {
 		h.Leftover = ""
 	} else if h.Proof != (proof{}) {
@@ -137,7 +137,7 @@ func (h *holding) applyDelete(r block.Report, now time.Time) {
 }
 
 // followClock treats the agent like one that has reconnected, if the clock has gone back behind the last command.
-func (h *holding) followClock(now time.Time) {
+func (h *agentBlock) followClock(now time.Time) {
 	if !h.Order.Last.After(now.Add(timerSlack)) {
 		return
 	}
@@ -160,7 +160,7 @@ func timeoutFor(remaining time.Duration) time.Duration {
 }
 
 // toBlock returns the timeout of the command that an agent needs to block the address until a time, or 0 for none.
-func (h *holding) toBlock(until, now time.Time, session string) time.Duration {
+func (h *agentBlock) toBlock(until, now time.Time, session string) time.Duration {
 	o := &h.Order
 	timeout := timeoutFor(until.Sub(now))
 	mustLiftFirst := h.IsDoubtful && (!o.isLift() || o.Session == session)
@@ -183,7 +183,7 @@ func (h *holding) toBlock(until, now time.Time, session string) time.Duration {
 }
 
 // toLift returns block.LiftTimeout if an agent needs a command to delete its entry, and otherwise 0.
-func (h *holding) toLift(now time.Time, session string) time.Duration {
+func (h *agentBlock) toLift(now time.Time, session string) time.Duration {
 	o := &h.Order
 	endsByItself := o.IsAnswered && h.Timer.Before(now.Add(timerSlack)) && now.Before(h.Timer.Add(answerTime))
 	switch {
@@ -196,7 +196,7 @@ func (h *holding) toLift(now time.Time, session string) time.Duration {
 }
 
 // send notes a command, and returns it. A repeated command keeps its tag, so that a late answer counts.
-func (h *holding) send(timeout time.Duration, now time.Time, node, session string) block.Command {
+func (h *agentBlock) send(timeout time.Duration, now time.Time, node, session string) block.Command {
 	o := &h.Order
 	if o.IsAnswered || o.Timeout != timeout || o.Session != session {
 		*o = order{Tag: max(rand.Uint32(), 1), Timeout: timeout, Session: session, First: now} //nolint:gosec // the tag is no secret
@@ -212,7 +212,7 @@ func (h *holding) send(timeout time.Duration, now time.Time, node, session strin
 }
 
 // retry makes an agent without a proof try again.
-func (h *holding) retry() {
+func (h *agentBlock) retry() {
 	if h.Proof == (proof{}) {
 		h.Failure = ""
 		h.RefusedIn = ""
@@ -220,10 +220,10 @@ func (h *holding) retry() {
 	}
 }
 
-func (h *holding) isOverdue(now time.Time) bool { return now.Sub(h.Order.First) > answerTime }
+func (h *agentBlock) isOverdue(now time.Time) bool { return now.Sub(h.Order.First) > answerTime }
 
 // whileActive returns the outcome on a connected agent, while a block names the address.
-func (h *holding) whileActive(now time.Time, session string) (_ block.Outcome, detail string) {
+func (h *agentBlock) whileActive(now time.Time, session string) (_ block.Outcome, detail string) {
 	isUnanswered := h.Order.Tag != 0 && h.isOverdue(now)
 	switch {
 	case h.RefusedIn == session:
@@ -241,7 +241,7 @@ func (h *holding) whileActive(now time.Time, session string) (_ block.Outcome, d
 }
 
 // afterEnd returns the outcome once no block names the address.
-func (h *holding) afterEnd(now time.Time, isConnected bool) (_ block.Outcome, detail string) {
+func (h *agentBlock) afterEnd(now time.Time, isConnected bool) (_ block.Outcome, detail string) {
 	timer := h.Timer.UTC().Format("2006-01-02 15:04 UTC")
 	switch {
 	case h.Leftover != "":
