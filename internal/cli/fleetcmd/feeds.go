@@ -251,7 +251,7 @@ func feedNotes(r *feedsync.Report) string {
 		line("The file of %s is damaged or deleted; import or download it again.", name)
 	}
 	for _, kind := range r.Missing {
-		line("Agents need the feed %s, which is missing; see docs/reference/feeds.md.", kind)
+		line("Agents need the feed %s, which is missing; see docs/reference/vulnerabilities.md#feeds.", kind)
 	}
 	for _, sentence := range r.Outdated {
 		line("%s", sentence)

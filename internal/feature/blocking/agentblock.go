@@ -52,8 +52,7 @@ type proof struct {
 	Session string    `json:"session"` // in a later one, the agent may have restarted
 }
 
-// agentBlock is what the master knows about one address on one agent, whichever blocks name it
-// (docs/internals/blocks.md#commands).
+// agentBlock is what the master knows about one address on one agent, whichever blocks name it.
 type agentBlock struct {
 	Version int        `json:"version"`
 	Agent   agent.ID   `json:"agent"`

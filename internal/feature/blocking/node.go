@@ -1,6 +1,3 @@
-// Package blocking keeps the blocks in force that users have placed on agents. The master compares the blocks
-// with what each agent has confirmed, and decides on all commands. Each node passes commands to its agents, and
-// collects their answers for the master (docs/internals/blocks.md).
 package blocking
 
 import (

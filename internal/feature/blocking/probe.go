@@ -12,7 +12,7 @@ import (
 )
 
 // An agent of 4.14 that reloads its settings ends all its blocks, but keeps its connection, and its last lines may
-// get lost. The start time of its log collector shows the reload (docs/internals/blocks.md#restarts).
+// get lost. The start time of its log collector shows the reload.
 
 const (
 	probeInterval = 30 * time.Second

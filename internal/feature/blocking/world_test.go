@@ -34,7 +34,7 @@ type entry struct {
 	isRule bool // the firewall has taken it
 }
 
-// machine models an agent as docs/internals/blocks.md describes it.
+// machine models an agent as the comment of package block describes it.
 type machine struct {
 	host      agentapi.Host
 	link      uint64 // 0 while it is disconnected

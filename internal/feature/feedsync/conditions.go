@@ -12,7 +12,7 @@ import (
 )
 
 // feedMissing means that scanning is on, but a feed that agents need has never arrived, or is
-// damaged or removed (docs/reference/feeds.md#conditions).
+// damaged or removed (docs/reference/vulnerabilities.md#downloads).
 var feedMissing = status.Declaration{
 	Name:     "feed-missing:",
 	Subject:  "FEED",
@@ -21,7 +21,7 @@ var feedMissing = status.Declaration{
 }
 
 // feedOld means that the latest record of a feed which agents need is older than
-// vulnerabilities.max_age (docs/reference/feeds.md#conditions).
+// vulnerabilities.max_age (docs/reference/vulnerabilities.md#old-feeds).
 var feedOld = status.Declaration{
 	Name:     "feed-old:",
 	Subject:  "FEED",
@@ -30,7 +30,7 @@ var feedOld = status.Declaration{
 }
 
 // downloadFails means that the last download of a feed has failed, or was refused
-// (docs/reference/feeds.md#conditions).
+// (docs/reference/vulnerabilities.md#downloads).
 var downloadFails = status.Declaration{
 	Name:     "feed-download-fails:",
 	Subject:  "FEED",
@@ -39,7 +39,7 @@ var downloadFails = status.Declaration{
 }
 
 // feedHeldBack means that a release which agents run, or one of its months or streams, keeps its last
-// good records (docs/reference/feeds.md#conditions).
+// good records (docs/reference/vulnerabilities.md#bad-feeds).
 var feedHeldBack = status.Declaration{
 	Name:     "feed-held-back:",
 	Subject:  "FEED",
@@ -124,7 +124,7 @@ func (n needs) judge(v *view, o origin, hasFailed bool) (d status.Declaration, d
 func explainDownload(downloads []Download, o origin) (failure, remedy string) {
 	i := slices.IndexFunc(downloads, func(d Download) bool { return d.Subject() == o.subject() })
 	if i < 0 {
-		return "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/feeds.md."
+		return "", "Import a current one with 'testudo vulnerabilities import FILE', or turn downloads on; see docs/reference/vulnerabilities.md#feeds."
 	}
 	switch d := downloads[i]; {
 	case d.Error != "":

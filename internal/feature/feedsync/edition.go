@@ -1,6 +1,3 @@
-// Package feedsync supplies all nodes with the compiled feeds of vulnerabilities, and turns scanning on
-// and off (docs/reference/feeds.md). The master downloads or imports the feeds. It compares its files
-// with those of each worker, and copies the later edition of each.
 package feedsync
 
 import (

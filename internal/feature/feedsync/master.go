@@ -31,7 +31,7 @@ const (
 )
 
 // feedsDiffer means that a connected worker has other feeds of vulnerabilities than the master, so
-// that its alerts may disagree with the master's answers (docs/reference/feeds.md#conditions).
+// that its alerts may disagree with the master's answers (docs/reference/vulnerabilities.md#copies).
 var feedsDiffer = status.Declaration{
 	Name:     "feeds-differ:",
 	Subject:  "NODE",

@@ -1,5 +1,3 @@
-// Package hostfactsync gives the master the facts of all nodes' agents (docs/internals/fleet.md). The master
-// keeps a copy of each agent's facts, and asks the workers for their changes before each answer.
 package hostfactsync
 
 import (

@@ -15,7 +15,7 @@ import (
 const maxBlocked = 10_000
 
 // firewall simulates wazuh-execd with firewall-drop or netsh.exe, for the commands of blocks
-// (docs/internals/blocks.md#what-an-agent-can-do).
+// (see package block).
 type firewall struct {
 	isWindows, isBroken bool
 	offer               func(event []byte) bool

@@ -1,5 +1,3 @@
-// Package hostfacts keeps the facts that are asked of the whole fleet in memory: each agent's system,
-// packages, listening ports and policy results.
 package hostfacts
 
 import (

@@ -1,6 +1,3 @@
-// Package block describes the blocks that users place on agents by hand: their form in the API, the
-// commands that agents get, and the lines with which agents answer (docs/internals/blocks.md). Package
-// blocking keeps the blocks in force.
 package block
 
 import (

@@ -11,8 +11,7 @@ import (
 const CommandPrefix = "testudo-block"
 
 // LiftTimeout is the timeout of the command that lifts a block. An agent can't be told to undo a
-// command, but a second command for the same address replaces the first one's timeout
-// (docs/internals/blocks.md#what-an-agent-can-do).
+// command, but a second command for the same address replaces the first one's timeout.
 const LiftTimeout = time.Second
 
 // Timeouts lists the timeouts of the commands that block, shortest first. They are few, because an

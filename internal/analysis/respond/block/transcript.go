@@ -55,7 +55,7 @@ func AnnouncesRestart(line string) bool {
 	return strings.Contains(head, "bin/restart")
 }
 
-// Transcript follows the active-responses.log of one agent (docs/internals/blocks.md#the-evidence). An
+// Transcript follows the active-responses.log of one agent. An
 // agent runs one program at a time, so a line without an address belongs to the last input. The zero
 // value is ready to use.
 type Transcript struct {
