@@ -7,12 +7,12 @@ var tasks = []struct {
 	title string
 	pages []string
 }{
-	{"Start", []string{"getting-started.md", "page.md", "settings.md", "reference/glossary.md", "install.md", "containers.md", "coming-from-wazuh.md"}},
+	{"Start", []string{"getting-started.md", "page.md", "install.md", "security.md", "settings.md", "glossary.md", "containers.md", "coming-from-wazuh.md"}},
 	{"Get events", []string{"enrolment.md", "agents.md", "get-logs-in.md", "shippers.md"}},
-	{"Find weak spots", []string{"vulnerabilities.md", "coverage.md", "fleet.md"}},
+	{"Find weak spots", []string{"vulnerabilities.md", "files-and-policies.md", "coverage.md", "fleet.md"}},
 	{"Detect", []string{"detect.md", "alerts.md", "writing-rules.md", "sigma.md", "ruleset.md"}},
 	{"Respond and notify", []string{"active-response.md", "notifications.md", "opensearch.md"}},
-	{"Keep your data", []string{"backup.md", "disk.md", "bucket.md"}},
+	{"Keep your data", []string{"backup.md", "disasters.md", "disk.md", "bucket.md"}},
 	{"Run a cluster", []string{"cluster.md", "operating.md", "upgrading.md", "failover.md", "haproxy.md", "files.md"}},
 	{"Find a fault", []string{"troubleshooting.md", "monitoring.md", "performance.md"}},
 	{"Give access", []string{"users.md", "api.md"}},
