@@ -14,7 +14,7 @@ import (
 )
 
 // The tests in the files truth_* keep a model of what has happened to a cluster, and compare
-// the cluster's answers with it. docs/internals/truth.md has the rules.
+// the cluster's answers with it. docs/internals/testing.md#the-test-that-knows-the-truth has the rules.
 
 const (
 	// seedsVariable selects the random sequences, as FIRST-LAST.

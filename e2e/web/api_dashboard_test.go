@@ -17,7 +17,7 @@ import (
 	"testudo/internal/testkit/long"
 )
 
-// dashboard sends requests as the plugin of Wazuh's dashboard does (docs/reference/dashboard.md).
+// dashboard sends requests as the plugin of Wazuh's dashboard does (docs/reference/wazuh.md#wazuhs-dashboard).
 type dashboard struct {
 	*apitest.Client
 	node *apitest.Node

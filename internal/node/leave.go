@@ -16,7 +16,7 @@ const (
 
 // LeaveBalancers moves agents to other nodes before a restart, if a load balancer asks /readyz and
 // hasOthers reports that another node takes agents. Busy agents stay, because a kept connection is
-// safer for them than even a quick move (docs/reference/moving-agents.md#restarts).
+// safer for them than even a quick move (docs/reference/agents.md#restarts).
 func (n *instance) LeaveBalancers(ctx context.Context, hasOthers func() bool) {
 	port := n.listen.listener
 	notice := n.balancers.NoticeTime(time.Now())

@@ -35,7 +35,7 @@ var removedDirs = [...]string{path.Dir(layout.SharedDir), layout.SharedDir}
 // Remove deletes the directory of a group and its contents, without following links. It
 // renames the directory first, so the group disappears atomically, even across a crash.
 // It fails with ErrName, ErrDefault, ErrNotFound or ErrFilesLeft. The group's agents are
-// updated when its database row is deleted (docs/internals/agentdb-socket.md#groups).
+// updated when its database row is deleted (docs/internals/agentdb.md#groups).
 func Remove(home confine.Dir, name string) error {
 	return remover{home, home.Rename, home.RemoveAll}.remove(name)
 }

@@ -21,7 +21,7 @@ const openAttempts = 10
 // to an agent. The chunk_size setting may be larger.
 const maxChunk = 45 << 10
 
-// transfer sends one package to one agent (docs/reference/agent-upgrades.md#steps-of-an-upgrade).
+// transfer sends one package to one agent (docs/reference/agents.md#steps-of-an-upgrade).
 type transfer struct {
 	ask   func(ctx context.Context, id agent.ID, request []byte) ([]byte, error)
 	agent agent.ID

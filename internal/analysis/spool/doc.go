@@ -1,7 +1,7 @@
 // Package spool keeps events on disk from the moment a node has read them until their alerts are written.
 // Neither a crash nor a power failure loses or repeats an alert that anybody has seen.
 //
-// docs/reference/spool.md has the guarantees, and docs/internals/formats-inputs.md#the-spools-files the files.
+// docs/reference/spool.md has the guarantees, and docs/internals/formats.md#the-spools-files the files.
 //
 // # Reading an event
 //

@@ -11,7 +11,7 @@ import (
 )
 
 // A page of a timeline reads one batch of events. If a rule floods the batch, the page only counts that
-// rule's events, and reads the batch again without them (docs/internals/search.md#timelines).
+// rule's events, and reads the batch again without them.
 const (
 	batchSize = 100 // each row may cost the inflation of a block
 	floodSize = 10  // of a batch; the rule must also have more than a batch in the period

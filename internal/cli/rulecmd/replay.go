@@ -18,7 +18,7 @@ import (
 	"testudo/internal/platform/terminal"
 )
 
-// Replay shows which alerts recorded logs would have raised (docs/reference/replay.md).
+// Replay shows which alerts recorded logs would have raised (docs/reference/rule-tools.md#replay).
 type Replay struct {
 	Files []string `arg:"" optional:"" sep:"none" name:"file" help:"Logs, output of journalctl, or archives, which may be compressed. Without a file, or for -, standard input."`
 

@@ -2,9 +2,9 @@
 // when some of them are gone (docs/reference/search.md#gaps).
 //
 // Each node describes its files of alerts by their first and last records (catalogue.go). The master asks
-// for that in rounds (master.go; docs/internals/extensions-alerts.md#reports-of-files-of-alerts), compares
+// for that in rounds (master.go; docs/internals/extensions.md#reports-of-files-of-alerts), compares
 // it with its record of the node (record.go), and keeps the records in a table of the ledger (table.go;
-// docs/internals/formats-alerts.md#the-table-of-holdings). A round makes at most one commit, and none if
+// docs/internals/formats.md#the-table-of-holdings). A round makes at most one commit, and none if
 // no file has changed.
 //
 // # Recognising a file

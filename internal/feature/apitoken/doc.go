@@ -1,6 +1,6 @@
 // Package apitoken keeps the API tokens: the long-lived tokens of scripts
 // (docs/reference/access.md#api-tokens). The master stores their hashes
-// (docs/internals/formats-web.md#the-table-of-api-tokens), and checks each request.
+// (docs/internals/formats.md#the-table-of-api-tokens), and checks each request.
 //
 // # Checks
 //
@@ -20,7 +20,7 @@
 //
 // # Copies
 //
-// Workers get copies of the table (docs/internals/extensions-web.md#api-tokens), but check nothing
+// Workers get copies of the table (docs/internals/extensions.md#api-tokens), but check nothing
 // with them. The copies let a standby become the fixed master, and let a worker repeat a removal
 // to a master that has lost it.
 package apitoken

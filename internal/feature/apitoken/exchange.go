@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// This file keeps the workers' copies (docs/internals/extensions-web.md#api-tokens).
+// This file keeps the workers' copies (docs/internals/extensions.md#api-tokens).
 
 const (
 	feature    = "api-token-copies"

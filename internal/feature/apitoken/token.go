@@ -77,7 +77,7 @@ func (ts tokens) remove(hash string) {
 	ts[hash] = t
 }
 
-// Table holds the API tokens, by hash (docs/internals/formats-web.md#the-table-of-api-tokens).
+// Table holds the API tokens, by hash (docs/internals/formats.md#the-table-of-api-tokens).
 var Table = &ledger.Declaration{
 	Name:      "tokens",
 	Holds:     "the API tokens of scripts",

@@ -10,9 +10,9 @@
 // before it answers a user:
 //
 //  1. It asks each node for the sessions and reports of its agents
-//     (docs/internals/extensions-fleet.md#commands-for-blocks).
+//     (docs/internals/extensions.md#commands-for-blocks).
 //  2. It commits the reports and the due commands to [Table]
-//     (docs/internals/formats-fleet.md#the-table-of-blocks), so that any later master knows what to
+//     (docs/internals/formats.md#the-table-of-blocks), so that any later master knows what to
 //     lift.
 //  3. It sends the commands.
 //

@@ -13,7 +13,7 @@ import (
 )
 
 // This file distinguishes the writes of commands on a stopped node from manual edits
-// (docs/internals/formats-web.md#files-that-commands-write-on-a-stopped-node).
+// (docs/internals/formats.md#files-that-commands-write-on-a-stopped-node).
 
 // changeTime returns when a file was last changed, in Unix nanoseconds, or 0 if it is missing. Unlike
 // the time of modification, no program can set it.

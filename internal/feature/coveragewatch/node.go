@@ -1,6 +1,6 @@
 // Package coveragewatch joins what the nodes know about each agent's events. The master keeps the result
 // in the ledger, with the acceptances, and answers the API's questions about coverage
-// (docs/internals/health.md#coverage).
+// (docs/internals/formats.md#arrival-times-for-coverage).
 package coveragewatch
 
 import (

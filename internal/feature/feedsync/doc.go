@@ -22,7 +22,7 @@
 // # Copies
 //
 // Each file has an [Edition]. The master runs a round with each worker after each change, and every
-// five seconds while scanning is on (docs/internals/extensions-fleet.md#copies-of-feeds). In a round it
+// five seconds while scanning is on (docs/internals/extensions.md#copies-of-feeds). In a round it
 // gives the worker its own later editions, and takes the worker's later ones. From a plain worker it
 // takes no tombstone, and only a file that it has lost and whose digest it knows.
 //

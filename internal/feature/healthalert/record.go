@@ -13,7 +13,7 @@ import (
 )
 
 // record is a problem that an alert has announced. The exported fields are stored
-// (docs/internals/formats-cluster.md#announced-problems).
+// (docs/internals/formats.md#announced-problems).
 type record struct {
 	Name     string          `json:"name"`
 	Title    string          `json:"title"`

@@ -1,6 +1,6 @@
 // Package hostfactsync gives the master the facts of all nodes' agents; see package hostfacts. The
 // master keeps a copy of each agent's facts in memory, and asks the workers for their changes before
-// each answer (docs/internals/extensions-fleet.md#facts-of-hosts). A new master copies them again.
+// each answer (docs/internals/extensions.md#facts-of-hosts). A new master copies them again.
 // While scanning is on, the master also copies the software every 10 to 70 s, ahead of the questions.
 //
 // The master asks only the node at which it lists an agent, so a worker can't add agents to an answer.

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// This file holds the messages (docs/internals/extensions-fleet.md#facts-of-hosts). Another format needs another feature.
+// This file holds the messages (docs/internals/extensions.md#facts-of-hosts). Another format needs another feature.
 
 const (
 	feature = "hosts"

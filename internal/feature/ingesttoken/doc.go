@@ -13,6 +13,6 @@
 // only once the token is removed. So a compromised worker can neither add nor remove a sender. It does see the tokens
 // that senders present to it.
 //
-// docs/internals/formats-inputs.md#senders-tokens has the file, and
-// docs/internals/extensions-inputs.md#the-exchange-of-senders-tokens the messages.
+// docs/internals/formats.md#senders-tokens has the file, and
+// docs/internals/extensions.md#the-exchange-of-senders-tokens the messages.
 package ingesttoken

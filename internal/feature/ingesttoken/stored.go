@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/status"
 )
 
-// Tokens holds the tokens, by hash (docs/internals/formats-inputs.md#senders-tokens).
+// Tokens holds the tokens, by hash (docs/internals/formats.md#senders-tokens).
 var Tokens = &ledger.Declaration{
 	Name:      tableName,
 	Holds:     "the senders' tokens for the HTTP input",

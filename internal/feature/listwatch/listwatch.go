@@ -21,7 +21,7 @@ const (
 )
 
 // unnamedList means that rules use a list that ossec.conf doesn't name, while a worker runs Wazuh or
-// Testudo 0.4 (docs/reference/addresses.md#which-lists-load).
+// Testudo 0.4 (docs/reference/rules.md#which-lists-load).
 var unnamedList = status.Declaration{
 	Name:     "list-not-loaded",
 	Severity: status.Warning,

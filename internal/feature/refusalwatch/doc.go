@@ -1,7 +1,7 @@
 // Package refusalwatch raises the conditions about refused machines for the whole cluster, and keeps two machines
 // with one key from staying at two nodes (docs/reference/agents.md#refused-machines). Package refusals counts and
 // judges the refusals; this package connects the nodes
-// (docs/internals/extensions-inputs.md#refused-machines-and-clones). It stores nothing.
+// (docs/internals/extensions.md#refused-machines-and-clones). It stores nothing.
 //
 // The master asks all nodes in rounds. A node also asks for the holder of a key at each new connection, unless many
 // agents connect at once. A worker that the master hasn't asked for 10 s raises the conditions for its own refusals.

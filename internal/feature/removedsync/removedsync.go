@@ -1,5 +1,5 @@
 // Package removedsync merges the nodes' records of removed agents
-// (docs/internals/search.md#removed-agents).
+// (docs/internals/formats.md#the-table-of-removed-agents).
 //
 // The master compares checksums with a worker when it connects, and after a change on either node.
 // Records go both ways, so a restored master gets back the records that are newer than its backup.

@@ -34,7 +34,7 @@ const (
 )
 
 // record is the master's knowledge of a source. The exported fields are stored
-// (docs/internals/health.md#sources). Durations count only the time in which a line would have
+// (docs/internals/formats.md#the-masters-table-of-sources). Durations count only the time in which a line would have
 // been noticed, so the outages of nodes and agents are neither pauses nor silence.
 type record struct {
 	source.Source

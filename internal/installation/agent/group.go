@@ -83,7 +83,7 @@ func groupByte(c byte) bool {
 func GroupsText(names []string) string { return strings.Join(names, ",") }
 
 // GroupHash returns the first 8 lower-case hex digits of the SHA-256 of a GroupsText
-// (docs/internals/agentdb-schema.md#group-hash), or "" for an empty text.
+// (docs/internals/agentdb.md#group-hash), or "" for an empty text.
 func GroupHash(text string) string {
 	if text == "" {
 		return ""
@@ -98,7 +98,7 @@ func GroupHash(text string) string {
 func MultigroupDir(text string) string { return path.Join(layout.MultigroupsDir, GroupHash(text)) }
 
 // GlobalHash is a checksum over the groups of all agents of a node
-// (docs/internals/agentdb-schema.md#global-hash). Create it with NewGlobalHash.
+// (docs/internals/agentdb.md#global-hash). Create it with NewGlobalHash.
 type GlobalHash struct {
 	sum   hash.Hash
 	empty bool

@@ -1,6 +1,6 @@
 package agent
 
-// Status is the state of an agent's connection (docs/internals/agentdb-schema.md#globaldb).
+// Status is the state of an agent's connection (docs/internals/agentdb.md#globaldb).
 type Status string
 
 // The four states. A newly registered agent is NeverConnected. It is Pending from its

@@ -10,7 +10,7 @@ import (
 )
 
 // The values of status_code that say why an agent is disconnected
-// (docs/internals/agentdb-socket.md#agents).
+// (docs/internals/agentdb.md#agents).
 const (
 	CodeStopped = 3 // the agent has announced its stop
 	CodeSilent  = 4 // it has timed out

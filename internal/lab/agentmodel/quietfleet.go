@@ -34,7 +34,7 @@ const (
 )
 
 // QuietFleet returns a script with one run, in which default agents on quiet hosts do their
-// periodic tasks (docs/reference/bench.md#the-quiet-fleet). The run has every task that begins
+// periodic tasks (docs/internals/bench.md#the-quiet-fleet). The run has every task that begins
 // within window, so the last scans end some seconds later. now is the agents' local time.
 func QuietFleet(agents int, window time.Duration, now time.Time) (*Script, error) {
 	p := &planner{random: newRandom(), agents: agents, window: window}

@@ -21,7 +21,7 @@ func Mixes() []string { return []string{"fim", "inventory", "sca", "windows"} }
 const maxBurst = 20
 
 // Workload generates the messages of one module for many agents, which it numbers from 0
-// (docs/reference/bench.md describes the mixes). Workloads with the same arguments generate the same
+// (docs/internals/bench.md describes the mixes). Workloads with the same arguments generate the same
 // messages.
 type Workload struct {
 	random *rand.Rand

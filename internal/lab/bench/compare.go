@@ -129,7 +129,7 @@ func (l load) dayLength(o CompareOptions) time.Duration {
 }
 
 // Compare measures the CPU time and the disk writes that Testudo and Wazuh take for the same events,
-// by day and with the nightly work on the alerts (docs/reference/bench.md#bench-wazuh).
+// by day and with the nightly work on the alerts (docs/internals/bench.md#bench-wazuh).
 func Compare(ctx context.Context, o CompareOptions) (*CompareReport, error) {
 	o.Progress = orDiscard(o.Progress)
 	queue, _ := os.ReadFile("/proc/sys/net/unix/max_dgram_qlen") // the report omits an unknown value

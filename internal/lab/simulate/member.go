@@ -92,7 +92,7 @@ func seqOf(sum string) (seq uint32, ok bool) {
 	return seq, err == nil
 }
 
-// agentData is the argument of update-agent-data (docs/internals/agentdb-socket.md#agents).
+// agentData is the argument of update-agent-data (docs/internals/agentdb.md#agents).
 type agentData struct {
 	ID          agent.ID `json:"id"`
 	OSName      string   `json:"os_name"`

@@ -25,7 +25,7 @@ import (
 // node.
 const awaitEvery = 100 * time.Millisecond
 
-// newAgent is the argument of insert-agent (docs/internals/agentdb-socket.md#agents).
+// newAgent is the argument of insert-agent (docs/internals/agentdb.md#agents).
 type newAgent struct {
 	ID         agent.ID `json:"id"`
 	Name       string   `json:"name"`

@@ -15,7 +15,7 @@ import (
 	"testudo/internal/ops/ctl"
 )
 
-// dataKind describes one kind of an agent's data (docs/internals/module-functions.md).
+// dataKind describes one kind of an agent's data (docs/internals/functions.md#agents-data).
 type dataKind struct {
 	operation string // the ID of the API's operation that lists it
 	columns   string // its main fields, separated by spaces

@@ -1,5 +1,5 @@
 // Package backup writes a node's home to one archive, verifies such an archive, and restores it
-// (docs/backup.md). The format is in docs/internals/formats-cluster.md#the-archive-of-a-backup.
+// (docs/backup.md). The format is in docs/internals/formats.md#the-archive-of-a-backup.
 package backup
 
 import (

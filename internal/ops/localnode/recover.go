@@ -38,7 +38,7 @@ func Recover(o config.LoadOptions, starts bool) (warnings []config.Problem, err 
 }
 
 // endTrial restores the previous ossec.conf if the node crashed while it was validating
-// a new one (docs/internals/node-functions.md#updating-and-validating). It does
+// a new one (docs/internals/functions.md#updating-and-validating). It does
 // nothing if a node is running in dir.
 func endTrial(dir string) (warnings []config.Problem, err error) {
 	if !managerapi.HasTrial(dir) {

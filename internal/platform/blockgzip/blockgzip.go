@@ -1,5 +1,5 @@
 // Package blockgzip writes gzip files of text whose blocks can be inflated one by one
-// (docs/internals/formats-alerts.md#compressed-files-of-alerts). Such a file is one ordinary gzip
+// (docs/internals/formats.md#compressed-files-of-alerts). Such a file is one ordinary gzip
 // member, so every tool can read it and verify its checksum.
 package blockgzip
 

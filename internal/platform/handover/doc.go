@@ -6,5 +6,5 @@
 // runs. So a drain or a crash closes the port, and clients go elsewhere.
 //
 // Within a process, the next server takes the sockets from the same Store. Between processes they travel as one
-// descriptor, the parcel (docs/internals/formats-inputs.md#the-parcel-of-sockets).
+// descriptor, the parcel (docs/internals/formats.md#the-parcel-of-sockets).
 package handover

@@ -12,7 +12,7 @@ import (
 )
 
 // This file packs all kept sockets into one descriptor
-// (docs/internals/formats-inputs.md#the-parcel-of-sockets).
+// (docs/internals/formats.md#the-parcel-of-sockets).
 
 const (
 	// MaxConns is how many connections a server may keep. With Linux's default buffer size, a parcel

@@ -34,7 +34,7 @@ func SelectJSON(c *Conn, statement string, limit int) (rows []byte, err error) {
 var errEnoughRows = errors.New("enough rows")
 
 // AppendRow appends the current row of stmt as a JSON object. It keeps the column order
-// and omits NULLs (docs/internals/agentdb-socket.md#json).
+// and omits NULLs (docs/internals/agentdb.md#json).
 func AppendRow(b []byte, stmt *Stmt) []byte {
 	b = append(b, '{')
 	first := true

@@ -2,5 +2,5 @@
 // memory, time and connections that a client can use. Client sends one request at a
 // time, and OneWayClient sends datagrams and other messages that get no reply. A Framing
 // splits the stream into messages; the agent database's socket uses LengthPrefix
-// (docs/internals/agentdb-socket.md#messages).
+// (docs/internals/agentdb.md#messages).
 package unixsock

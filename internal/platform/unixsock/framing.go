@@ -15,7 +15,7 @@ type Framing struct {
 }
 
 // LengthPrefix returns the framing whose header is a 4-byte little-endian length
-// (docs/internals/agentdb-socket.md#messages).
+// (docs/internals/agentdb.md#messages).
 func LengthPrefix() Framing {
 	return Framing{
 		Header: 4,

@@ -109,7 +109,7 @@ type enrolTest struct {
 	*cluster
 	h *keyhistory.History
 	// atOnce is set if many agents enrol concurrently. Wazuh's enrolment server then
-	// loses database rows (docs/internals/interop.md#limits-of-mixed-clusters).
+	// loses database rows (docs/reference/wazuh.md#limits-of-mixed-clusters).
 	atOnce bool
 	late   atomic.Int64 // number of keys that a Testudo node issued before its client.keys had them
 }

@@ -116,7 +116,7 @@ func (n *node) command() *exec.Cmd {
 }
 
 // environment returns the environment variables for running Wazuh's programs on this
-// node (docs/internals/interop.md).
+// node (docs/internals/testing.md#tests-with-wazuh-nodes).
 func (n *node) environment() []string {
 	env := append(os.Environ(), "REFERENCE_DAEMONS=fake")
 	if n.isServed() || n.isInstalled() {

@@ -79,7 +79,7 @@ func TestReleases_NewestAgentReload(t *testing.T) {
 		c.master.write(shared+"default/agent.conf", "<agent_config>\n<labels><label key=\"site\">reloaded</label></labels>\n</agent_config>\n")
 		a.settle(3, "default", w)
 		labelled := c.master
-		if w.impl == theirs { // check the worker: a Wazuh worker may never report the labels (docs/internals/interop.md#limits-of-mixed-clusters)
+		if w.impl == theirs { // check the worker: a Wazuh worker may never report the labels (docs/reference/wazuh.md#limits-of-mixed-clusters)
 			labelled = w
 		}
 		check.Within(t, waitTimeout, func() string {

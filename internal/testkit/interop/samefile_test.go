@@ -28,7 +28,7 @@ func (k *agentSet) snapshot(n *node) *snapshot {
 		t.Fatal(err)
 	}
 	// Skip Testudo's own tables, named t_*, which wazuh-db ignores
-	// (docs/internals/agentdb-schema.md#globaldb).
+	// (docs/internals/agentdb.md#globaldb).
 	schema, err := n.rows("SELECT type, name, tbl_name, sql FROM sqlite_master WHERE substr(tbl_name, 1, 2) <> 't_' ORDER BY type, name")
 	if err != nil {
 		t.Fatal(err)

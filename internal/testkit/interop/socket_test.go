@@ -19,7 +19,7 @@ import (
 const socket = "queue/db/wdb"
 
 // dbConn is a connection to an agent database. It implements the framing itself, to
-// stay independent of the code under test (docs/internals/agentdb-socket.md#messages).
+// stay independent of the code under test (docs/internals/agentdb.md#messages).
 type dbConn struct{ conn net.Conn }
 
 func (n *node) dialDatabase() (*dbConn, error) {

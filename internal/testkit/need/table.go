@@ -19,7 +19,7 @@ var (
 	// Reference is the directory with the programs that wrap Wazuh 4.7.5.
 	Reference = row(Need{
 		tests:  "interoperability with Wazuh 4.7.5",
-		remedy: "see docs/internals/interop.md",
+		remedy: "see docs/internals/testing.md#tests-with-wazuh-nodes",
 		find:   variable("TESTUDO_REFERENCE_HOME"),
 		gaps:   holds("%s", "control", "ask", "call", "glue", "apid", "authd", "agent-auth", "listener", "remoted", "agent", "modules"),
 	})
@@ -27,7 +27,7 @@ var (
 	// VERSION/home.
 	Releases = row(Need{
 		tests:  "interoperability with other releases",
-		remedy: "see docs/internals/interop.md",
+		remedy: "see docs/internals/testing.md#tests-with-wazuh-nodes",
 		find:   variable("TESTUDO_REFERENCE_RELEASES"),
 		gaps:   holds("%s.*/home", "4.4", "4.5", "4.6", "4.7", "4.8", "4.9", "4.10", "4.11", "4.12", "4.13", "4.14"),
 	})

@@ -13,7 +13,7 @@ const (
 	syncReq = "syncreq"
 )
 
-// NewAgent describes an agent to insert (docs/internals/agentdb-socket.md#agents). A nil
+// NewAgent describes an agent to insert (docs/internals/agentdb.md#agents). A nil
 // string is stored as NULL.
 type NewAgent struct {
 	ID          agent.ID

@@ -13,7 +13,7 @@ import (
 )
 
 // The values of status_code that this package sets on disconnection
-// (docs/internals/agentdb-socket.md#agents).
+// (docs/internals/agentdb.md#agents).
 const (
 	codeSilent = agentreport.CodeSilent
 	codeReset  = agentreport.CodeReset

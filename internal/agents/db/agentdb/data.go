@@ -10,7 +10,7 @@ import (
 )
 
 // Data is the information that an agent sends about itself
-// (docs/internals/agentdb-socket.md#agents). A nil string is stored as NULL, with three
+// (docs/internals/agentdb.md#agents). A nil string is stored as NULL, with three
 // exceptions: a nil AgentIP keeps the stored address, a nil SyncStatus means "synced",
 // and nil Labels means no labels.
 type Data struct {
@@ -41,7 +41,7 @@ const updateData = "UPDATE agent SET os_name = ?1, os_version = ?2, os_major = ?
 
 // UpdateData stores an agent's data and sets its last keep-alive to now. The labels
 // replace all earlier ones. If a label is rejected, the agent's row and the preceding
-// labels are still stored (docs/internals/agentdb-socket.md#labels).
+// labels are still stored (docs/internals/agentdb.md#labels).
 //
 // Callers pass the same data with every keep-alive, so unchanged data is not written
 // again.

@@ -27,7 +27,7 @@ const (
 // value is a number or a string in a report.
 type value struct {
 	kind   kind
-	number int32  // the integer part, clamped to 32 bits (docs/internals/agentdb-socket.md#json)
+	number int32  // the integer part, clamped to 32 bits (docs/internals/agentdb.md#json)
 	text   string // the string up to its first NUL byte
 }
 

@@ -1,6 +1,6 @@
 // Package agentdb stores a node's agents, labels and groups in queue/db/global.db. It
 // uses version 6 or 7 of Wazuh's schema, so Wazuh and Testudo can open each other's
-// file (docs/internals/agentdb-schema.md#globaldb).
+// file (docs/internals/agentdb.md#globaldb).
 //
 // One goroutine, the writer ([Store.Run]), makes all changes. It batches concurrent
 // operations into transactions and answers each caller after the commit. Readers run

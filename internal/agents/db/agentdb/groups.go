@@ -81,7 +81,7 @@ func (s *Store) GroupsOfAgent(ctx context.Context, id agent.ID) (Page, error) {
 const largeGroup = 20_000
 
 // AgentsOfGroup returns a page with the ids of a group's members in ascending order,
-// limited to id > after (docs/internals/agentdb-socket.md#groups).
+// limited to id > after (docs/internals/agentdb.md#groups).
 func (s *Store) AgentsOfGroup(ctx context.Context, name string, after agent.ID) (Page, error) {
 	const isGroup = "id_group = (SELECT id FROM `group` WHERE name = ?1)"
 	condition := isGroup

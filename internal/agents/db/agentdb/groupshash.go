@@ -34,7 +34,7 @@ func (g *hashCache) put(at uint64, hash string, ok bool) {
 }
 
 // GroupsHash returns the hash over the groups of all agents
-// (docs/internals/agentdb-schema.md#global-hash). ok is false if no agent has groups.
+// (docs/internals/agentdb.md#global-hash). ok is false if no agent has groups.
 func (s *Store) GroupsHash(ctx context.Context) (hash string, ok bool, err error) {
 	if hash, ok, valid := s.hashCache.get(s.groupsEpoch.Load()); valid {
 		return hash, ok, nil

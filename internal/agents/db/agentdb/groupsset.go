@@ -10,7 +10,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// The values of GroupChange.Mode (docs/internals/agentdb-socket.md#set-agent-groups).
+// The values of GroupChange.Mode (docs/internals/agentdb.md#set-agent-groups).
 const (
 	GroupsOverride  = "override"   // replace the agent's groups
 	GroupsAppend    = "append"     // add the groups at the end
@@ -46,7 +46,7 @@ const setBatch = 2048
 // SetGroups changes the groups of agents. It returns ErrSetGroups if the change has an
 // unknown group or agent, an invalid name, or more than agent.MaxGroups groups for one
 // agent. In the last two cases that agent keeps its groups. The rest of the change is
-// still applied (docs/internals/agentdb-socket.md#set-agent-groups).
+// still applied (docs/internals/agentdb.md#set-agent-groups).
 func (s *Store) SetGroups(ctx context.Context, change GroupChange) error {
 	switch change.Mode {
 	case GroupsOverride, GroupsAppend, GroupsEmptyOnly, GroupsRemove:

@@ -24,7 +24,7 @@ const (
 var ErrCondition = errors.New("unknown condition")
 
 // GroupsQuery asks for the groups of agents
-// (docs/internals/agentdb-socket.md#sync-agent-groups-get).
+// (docs/internals/agentdb.md#sync-agent-groups-get).
 type GroupsQuery struct {
 	Condition         string   // GroupsNone, GroupsPending or GroupsAll
 	LastID            agent.ID // return only ids above this one, and never agent 0

@@ -10,7 +10,7 @@ import (
 )
 
 // appendText appends s as a JSON string in the format of the database socket
-// (docs/internals/agentdb-socket.md#json): cut at the first NUL, with bytes above 127 unchanged.
+// (docs/internals/agentdb.md#json): cut at the first NUL, with bytes above 127 unchanged.
 func appendText[T jsontext.Text](dst []byte, s T) []byte { return jsontext.AppendCString(dst, s) }
 
 // appendColumn appends a column's value as JSON. The column must not be NULL.
@@ -64,7 +64,7 @@ func membersNamed(names ...string) members {
 }
 
 // appendRow appends the current row as a JSON object with one member per column,
-// leaving out NULLs (docs/internals/agentdb-socket.md#json).
+// leaving out NULLs (docs/internals/agentdb.md#json).
 func (m members) appendRow(dst []byte, s *sqlitedb.Stmt) []byte {
 	return append(m.appendOpenRow(dst, s), '}')
 }

@@ -130,7 +130,7 @@ func appendPadded(dst []byte, id agent.ID) []byte {
 }
 
 // AppendJSON appends the agent in the format of list-agents
-// (docs/internals/agentdb-socket.md#verbs-that-only-testudo-has).
+// (docs/internals/agentdb.md#verbs-that-only-testudo-has).
 func (a *Agent) AppendJSON(dst []byte) []byte {
 	dst = append(appendPadded(append(dst, `{"id":"`...), a.ID), '"')
 	text := func(name, value string) {

@@ -6,11 +6,11 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// pageLimit is the size limit of one page, in bytes (docs/internals/agentdb-socket.md#pages).
+// pageLimit is the size limit of one page, in bytes (docs/internals/agentdb.md#pages).
 const pageLimit = 65536 - 512
 
 // Page is a query's result as a JSON array, exactly as the database socket sends it
-// (docs/internals/agentdb-socket.md#json). More is true if further rows didn't fit; the socket then
+// (docs/internals/agentdb.md#json). More is true if further rows didn't fit; the socket then
 // replies "due" instead of "ok".
 type Page struct {
 	JSON []byte

@@ -9,7 +9,7 @@ import (
 )
 
 // The schema versions that a Store supports, as stored under db_version in the "metadata"
-// table (docs/internals/agentdb-schema.md#globaldb).
+// table (docs/internals/agentdb.md#globaldb).
 const (
 	BaseSchema   = 6 // Wazuh 4.7.4 to 4.12; Open always upgrades an older file
 	NewestSchema = 7 // since Wazuh 4.13

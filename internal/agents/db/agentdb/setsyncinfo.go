@@ -10,7 +10,7 @@ import (
 )
 
 // SetSyncInfo applies a worker's report, a JSON array of agents in the format of
-// SyncInfo (docs/internals/agentdb-socket.md#sync-agent-info-set). For invalid JSON it
+// SyncInfo (docs/internals/agentdb.md#sync-agent-info-set). For invalid JSON it
 // writes nothing and returns ErrSyntax. Valid JSON that isn't an array is ignored. If
 // the database rejects an agent, the call ends with a QueryError or ErrLabelID; the
 // preceding agents stay written. Unknown agents are skipped. If an unknown agent has

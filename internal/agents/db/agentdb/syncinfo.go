@@ -11,7 +11,7 @@ import (
 )
 
 // reportColumns lists the columns that a worker reports for each agent, in the order of
-// docs/internals/agentdb-socket.md#sync-agent-info-get. Labels are read separately.
+// docs/internals/agentdb.md#sync-agent-info-get. Labels are read separately.
 const reportColumns = "id, name, ip, os_name, os_version, os_major, os_minor, os_codename, os_build, os_platform, os_uname," +
 	" os_arch, version, config_sum, merged_sum, manager_host, node_name, last_keepalive, connection_status," +
 	" disconnection_time, group_config_status, status_code"
@@ -77,7 +77,7 @@ func closeAgent(dst []byte, labels int) []byte {
 }
 
 // SyncInfo returns a page of the agents that must be sent to the master
-// (docs/internals/agentdb-socket.md#sync-agent-info-get). Unlike PendingInfo, it marks
+// (docs/internals/agentdb.md#sync-agent-info-get). Unlike PendingInfo, it marks
 // them as synced at once, without waiting for a confirmation.
 //
 // The page starts after a cursor that all callers share. If the argument "from" isn't

@@ -7,7 +7,7 @@ import (
 )
 
 // syncMark is a value of the column sync_status. It says how much of an agent's row must be
-// sent to the master (docs/internals/agentdb-schema.md#pending-marks). A higher mark covers
+// sent to the master (docs/internals/agentdb.md#pending-marks). A higher mark covers
 // everything that the lower marks cover.
 type syncMark uint8
 

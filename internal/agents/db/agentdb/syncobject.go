@@ -11,7 +11,7 @@ import (
 )
 
 // PendingObject returns all agents that must be sent to the master, as the JSON object that
-// Wazuh 4.13 and later use (docs/internals/agentdb-http.md#states). confirm works as for
+// Wazuh 4.13 and later use (docs/internals/agentdb.md#states). confirm works as for
 // PendingInfo.
 func (s *Store) PendingObject(ctx context.Context) (object []byte, confirm func(context.Context) error, err error) {
 	var pending, whole []pendingAgent

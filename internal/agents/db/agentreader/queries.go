@@ -15,7 +15,7 @@ import (
 )
 
 // startPage is the initial number of rows per query. Walk halves it whenever the server
-// truncates a reply (docs/internals/agentdb-socket.md#pages).
+// truncates a reply (docs/internals/agentdb.md#pages).
 const startPage = 256
 
 // errTruncated is returned when the server has truncated a long reply.

@@ -8,8 +8,8 @@ import (
 )
 
 // This file builds the SQL statements for wazuh-db, which lacks our extension commands,
-// and for reading the database file (docs/internals/agentdb-socket.md,
-// docs/internals/agentdb-schema.md).
+// and for reading the database file (docs/internals/agentdb.md#the-socket,
+// docs/internals/agentdb.md#tables).
 
 // columns selects the fields of agentRow under their JSON names.
 const columns = `id, name, ip, connection_status AS status, node_name AS node, ` +

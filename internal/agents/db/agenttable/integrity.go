@@ -10,7 +10,7 @@ import (
 
 // component is a set of rows that the agent synchronises as a whole. The agent sends
 // the checksum of a range of keys, and splits the range until it finds the rows that
-// differ (docs/internals/agent-tables.md#synchronisation).
+// differ (docs/internals/agentdb.md#synchronisation).
 type component struct {
 	name string // the component's name in the table sync_info
 

@@ -9,7 +9,7 @@ import (
 )
 
 // Version is the schema version of an agent's database, db_version in the table metadata
-// (docs/internals/agentdb-schema.md#inventories).
+// (docs/internals/agentdb.md#inventories).
 type Version int
 
 // The versions that this package can write.

@@ -17,7 +17,7 @@ import (
 //
 //   - For inventory, files and registry, it sends "COMPONENT dbsync checksum_fail" after 1 s, for a range around all
 //     keys. The agent replies with the checksums of both halves, and the usual synchronisation goes on from there
-//     (docs/internals/agent-tables.md#synchronisation). It doesn't reply before its own first synchronisation, or if it
+//     (docs/internals/agentdb.md#synchronisation). It doesn't reply before its own first synchronisation, or if it
 //     has fewer than two rows.
 //   - If the module answers only the questions about other parts, the node sends "no_data" for that range. The agent
 //     replies with its one row, or not at all. No reply confirms an empty table, but deletes no rows.

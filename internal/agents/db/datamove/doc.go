@@ -5,8 +5,8 @@
 // a stay begins, the node takes the data over from the node of the previous stay, and asks the agent for the rest. Until
 // the data is current, answers name the agent as a gap.
 //
-// docs/internals/formats-inputs.md#agents-stays has the file, and
-// docs/internals/extensions-inputs.md#an-agents-data the messages between nodes.
+// docs/internals/formats.md#agents-stays has the file, and
+// docs/internals/extensions.md#an-agents-data the messages between nodes.
 //
 // # Stale data
 //

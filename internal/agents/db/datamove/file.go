@@ -18,7 +18,7 @@ import (
 	"testudo/internal/platform/statefile"
 )
 
-// This file loads and saves the records (docs/internals/formats-inputs.md#agents-stays).
+// This file loads and saves the records (docs/internals/formats.md#agents-stays).
 
 const (
 	savePause    = 2 * time.Second // it also exceeds the time to commit a report

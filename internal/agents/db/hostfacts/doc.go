@@ -32,7 +32,7 @@
 //   - [Unread]: reading or copying takes longer than a question waits. The entry has the last known
 //     facts.
 //   - [Unreadable]: the database fails, and each sweep retries. The entry has the last known facts.
-//   - [Stale]: the data is stale (docs/internals/data-move.md#stale-data); or a synchronisation, an old
+//   - [Stale]: the data is stale; or a synchronisation, an old
 //     agent's scan or a policy's results are unfinished; or the database has only changes, without a
 //     system or a checksum. For the scanner, facts are also stale within a second of a change. The
 //     entry has the present rows, or the last known facts.

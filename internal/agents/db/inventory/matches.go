@@ -12,7 +12,7 @@ import (
 
 // Agents repeat the checksums of their tables, most of which haven't changed. So the Store remembers
 // the last check of each table that has matched, and answers a repeat without opening the file
-// (docs/internals/agent-tables.md#unchanged-checksums). The functions in this file need the file's lock.
+// (docs/internals/agentdb.md#unchanged-checksums). The functions in this file need the file's lock.
 
 // A match is trusted for trustTime and a part of trustSpread, which keeps the agents from being read
 // all at once. Then the next check reads the rows again. With an hourly check, that is within a day.

@@ -24,7 +24,7 @@ const MaxReply = 65536
 var routineWrite = lazyregexp.New(`(?i)^\s*(delete from (fim_entry|pm_event)\s*;?\s*$|update vuln_metadata set |update sys_programs set cpe\b)`)
 
 // SQL runs the first statement in the text on the agent's database and returns the rows
-// as a JSON array (docs/internals/agentdb-socket.md#json), or "[]" if there are none. It
+// as a JSON array (docs/internals/agentdb.md#json), or "[]" if there are none. It
 // stops adding rows once the array exceeds MaxReply; the caller must truncate such a
 // result. The statement sees all queued commands. It is interrupted after
 // Options.Timeout, or earlier if it keeps the agent's events waiting. SQL returns

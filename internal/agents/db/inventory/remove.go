@@ -13,7 +13,7 @@ import (
 )
 
 // Removal is the outcome of Remove for one agent, worded as in the wdb socket's reply
-// (docs/internals/agentdb-socket.md#other-actors).
+// (docs/internals/agentdb.md#other-actors).
 type Removal string
 
 // The outcomes of a removal.

@@ -1,5 +1,5 @@
 // Package removedagents remembers the last groups of removed agents, so that their alerts stay with
-// those groups (docs/internals/search.md#removed-agents).
+// those groups (docs/internals/formats.md#the-table-of-removed-agents).
 //
 // Each node has its own Table. The agent database records an agent there before it deletes the agent's row. So the
 // table misses no removal, and a search always finds the row or the record. Package removedsync merges the tables

@@ -1,5 +1,5 @@
 // Package taskdb manages queue/tasks/tasks.db, in which the master tracks the
-// upgrades of agents (docs/internals/agentdb-socket.md#the-actor-task).
+// upgrades of agents (docs/internals/agentdb.md#the-actor-task).
 //
 // Requests are rare, so each one opens the file, creating it if necessary, and commits
 // and closes it before it returns.

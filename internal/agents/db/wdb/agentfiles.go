@@ -13,7 +13,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// handleAgent answers "agent ID VERB ..." (docs/internals/agentdb-socket.md#requests).
+// handleAgent answers "agent ID VERB ..." (docs/internals/agentdb.md#requests).
 func (s *Server) handleAgent(ctx context.Context, rest string) reply {
 	word, rest, found := cut(rest)
 	if !found {
@@ -130,7 +130,7 @@ func (s *Server) removeFile(ctx context.Context, id agent.ID, _ string) reply {
 	return ok()
 }
 
-// handleWazuhDB answers "wazuhdb VERB ..." (docs/internals/agentdb-socket.md#other-actors).
+// handleWazuhDB answers "wazuhdb VERB ..." (docs/internals/agentdb.md#other-actors).
 func (s *Server) handleWazuhDB(ctx context.Context, rest string) reply {
 	if name, _, found := cut(rest); found && name != "remove" {
 		return fail("No agents id provided")
@@ -139,7 +139,7 @@ func (s *Server) handleWazuhDB(ctx context.Context, rest string) reply {
 }
 
 // removeFiles answers "wazuhdb remove ID ...", which deletes the databases of agents
-// (docs/internals/agentdb-socket.md#other-actors).
+// (docs/internals/agentdb.md#other-actors).
 func (s *Server) removeFiles(ctx context.Context, args string) reply {
 	const invalid = inventory.Removal("Invalid agent ID")
 	list := words(args)

@@ -32,7 +32,7 @@ var (
 	ErrLost = errors.New("lost the connection to the database")
 )
 
-// Status is the first word of a reply (docs/internals/agentdb-socket.md#replies).
+// Status is the first word of a reply (docs/internals/agentdb.md#replies).
 type Status string
 
 // The statuses of a reply.

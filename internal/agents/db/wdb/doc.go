@@ -1,5 +1,5 @@
 // Package wdb implements the text protocol of the agent database's socket, queue/db/wdb
-// (docs/internals/agentdb-socket.md). Server answers it from this node's databases. Client,
+// (docs/internals/agentdb.md#the-socket). Server answers it from this node's databases. Client,
 // Conn and External are its clients; a node uses External when Wazuh's wazuh-db daemon owns
 // the database files.
 //

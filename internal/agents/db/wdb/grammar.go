@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/agent"
 )
 
-// requestBytes is the maximum size of a request (docs/internals/agentdb-socket.md#messages).
+// requestBytes is the maximum size of a request (docs/internals/agentdb.md#messages).
 const requestBytes = 65536
 
 // cleanRequest strips one trailing NUL or line feed from a message, and cuts the rest
@@ -109,7 +109,7 @@ func (a *actor) answer(ctx context.Context, id agent.ID, text string) reply {
 	return v.do(ctx, args)
 }
 
-// answer returns the reply to a request (docs/internals/agentdb-socket.md#requests).
+// answer returns the reply to a request (docs/internals/agentdb.md#requests).
 // actorName is the label for the metrics: the request's first word, "json" or "none".
 func (s *Server) answer(ctx context.Context, text string) (r reply, actorName string) {
 	if strings.HasPrefix(text, "{") {

@@ -17,7 +17,7 @@ const hashLength = 40
 func (s *Server) groups(ctx context.Context, _ string) reply {
 	p, err := s.store.Groups(ctx)
 	if p.More {
-		p.More = false // clients can't ask for a next page of select-groups (docs/internals/agentdb-socket.md#pages)
+		p.More = false // clients can't ask for a next page of select-groups (docs/internals/agentdb.md#pages)
 		s.groupsCut.Fail(s.o.Log, slog.LevelWarn, "The answer to 'global select-groups' is cut at 64 KiB, "+
 			"so the program that asked misses the newest groups. Remove unused groups, or let it page with 'global sql'.")
 	}
@@ -75,7 +75,7 @@ func (s *Server) recalculate(ctx context.Context, _ string) reply {
 }
 
 // setGroups answers set-agent-groups, which changes the groups of agents
-// (docs/internals/agentdb-socket.md#set-agent-groups).
+// (docs/internals/agentdb.md#set-agent-groups).
 func (s *Server) setGroups(ctx context.Context, args string) reply {
 	v, err := decode(args)
 	if err != nil {
@@ -120,7 +120,7 @@ func readGroups(data cjson.Value) []agentdb.AgentGroups {
 }
 
 // syncGroups answers sync-agent-groups-get, which returns a page of agents with their
-// groups (docs/internals/agentdb-socket.md#sync-agent-groups-get).
+// groups (docs/internals/agentdb.md#sync-agent-groups-get).
 func (s *Server) syncGroups(ctx context.Context, args string) reply {
 	v, err := decode(args)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 )
 
 // errJSON is returned for text that isn't valid in the socket's JSON dialect
-// (docs/internals/agentdb-socket.md#json). That is cJSON's, except that every \u needs
+// (docs/internals/agentdb.md#json). That is cJSON's, except that every \u needs
 // four hexadecimal digits.
 var errJSON = errors.New("not JSON")
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Error codes of the JSON commands (docs/internals/agentdb-socket.md#other-actors).
+// Error codes of the JSON commands (docs/internals/agentdb.md#other-actors).
 const (
 	commandOK = iota
 	commandInvalid

@@ -8,7 +8,7 @@ import (
 	"testudo/internal/platform/sqlitedb"
 )
 
-// handleMitre answers "mitre VERB ..." (docs/internals/agentdb-socket.md#other-actors).
+// handleMitre answers "mitre VERB ..." (docs/internals/agentdb.md#other-actors).
 // If the database file is missing, the reply says so even if VERB is invalid.
 func (s *Server) handleMitre(ctx context.Context, rest string) reply {
 	if s.o.Mitre == nil || s.o.Mitre() == "" {

@@ -7,7 +7,7 @@ import (
 )
 
 // generator makes random commands, about a fifth of them malformed. It avoids those
-// that crash Wazuh, and the differences listed in docs/internals/agent-tables.md.
+// that crash Wazuh, and the differences listed in docs/internals/agentdb.md#the-actor-agent.
 type generator struct{ *rand.Rand }
 
 func (g generator) pick(choices ...string) string { return choices[g.IntN(len(choices))] }

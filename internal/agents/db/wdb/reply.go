@@ -7,10 +7,10 @@ import (
 )
 
 // replyBytes is the maximum size of a reply. A longer reply is truncated to it; clients
-// recognise that size and ask for less (docs/internals/agentdb-socket.md#messages).
+// recognise that size and ask for less (docs/internals/agentdb.md#messages).
 const replyBytes = 65536
 
-// reply is the text of an answer (docs/internals/agentdb-socket.md#replies).
+// reply is the text of an answer (docs/internals/agentdb.md#replies).
 type reply []byte
 
 func ok() reply { return reply("ok") }
@@ -43,7 +43,7 @@ func badData(text string) reply { return near("Invalid JSON data", text) }
 func (r reply) failed() bool { return len(r) >= 3 && string(r[:3]) == "err" }
 
 // number parses the integer at the start of text, like C's atoi
-// (docs/internals/agentdb-socket.md#agents). If there are no digits, it returns 0 and
+// (docs/internals/agentdb.md#agents). If there are no digits, it returns 0 and
 // false.
 func number(text string) (n int64, digits bool) {
 	for len(text) > 0 && (text[0] == ' ' || text[0] >= '\t' && text[0] <= '\r') {

@@ -19,7 +19,7 @@ func (s *Server) sql(ctx context.Context, args string) reply {
 	}
 	defer release()
 	p, err := s.store.SQL(ctx, args, s.o.SQLWrites)
-	p.More = false // a truncated result still has the status "ok" (docs/internals/agentdb-socket.md#pages)
+	p.More = false // a truncated result still has the status "ok" (docs/internals/agentdb.md#pages)
 	return s.rows(p, err)
 }
 

@@ -1,7 +1,7 @@
 package wdb
 
 // table returns the commands of every database, keyed by a request's first word
-// (docs/internals/agentdb-socket.md).
+// (docs/internals/agentdb.md#the-socket).
 func (s *Server) table() map[string]*actor {
 	agents := s.newActor(s.agentVerbs())
 	agents.dispatch, agents.opens = s.handleAgent, true
@@ -22,13 +22,13 @@ func (s *Server) table() map[string]*actor {
 
 func (s *Server) globalVerbs() []verb {
 	return []verb{
-		// Maintenance and raw SQL (docs/internals/agentdb-socket.md, docs/reference/databases.md).
+		// Maintenance and raw SQL (docs/internals/agentdb.md#the-socket, docs/reference/databases.md).
 		{name: "backup", group: "db", flags: slow, do: s.backup},
 		{name: "sql", group: "db", do: s.sql},
 		{name: "vacuum", group: "db", flags: argsOptional | slow, do: s.vacuum},
 		{name: "get_fragmentation", group: "db", flags: argsOptional, do: s.fragmentation},
 		{name: "sleep", group: "db", do: sleep},
-		// Agents, their status and their synchronisation (docs/internals/agentdb-socket.md).
+		// Agents, their status and their synchronisation (docs/internals/agentdb.md#the-socket).
 		{name: "delete-agent", group: "agent", do: s.deleteAgent},
 		{name: "disconnect-agents", group: "agent", do: s.disconnectAgents},
 		{name: "find-agent", group: "agent", do: s.findAgent},
@@ -51,22 +51,22 @@ func (s *Server) globalVerbs() []verb {
 		{name: "update-connection-status", group: "agent", do: s.updateConnectionStatus},
 		{name: "update-status-code", group: "agent", do: s.updateStatusCode},
 		{name: "update-keepalive", group: "agent", do: s.updateKeepalive},
-		{name: "list-agents", group: "agent", flags: argsOptional, do: s.listAgents},   // Testudo extension (docs/internals/agentdb-socket.md#verbs-that-only-testudo-has)
-		{name: "count-agents", group: "agent", flags: argsOptional, do: s.countAgents}, // Testudo extension (docs/internals/agentdb-socket.md#verbs-that-only-testudo-has)
-		// Groups and their members (docs/internals/agentdb-socket.md#groups).
+		{name: "list-agents", group: "agent", flags: argsOptional, do: s.listAgents},   // Testudo extension (docs/internals/agentdb.md#verbs-that-only-testudo-has)
+		{name: "count-agents", group: "agent", flags: argsOptional, do: s.countAgents}, // Testudo extension (docs/internals/agentdb.md#verbs-that-only-testudo-has)
+		// Groups and their members (docs/internals/agentdb.md#groups).
 		{name: "get-group-agents", group: "belongs", do: s.agentsOfGroup},
 		{name: "select-group-belong", group: "belongs", do: s.byAgentID((*store).GroupsOfAgent)},
 		{name: "delete-group", group: "group", do: s.deleteGroup},
 		{name: "find-group", group: "group", do: s.findGroup},
 		{name: "insert-agent-group", group: "group", do: s.insertGroup},
 		{name: "select-groups", group: "group", flags: argsOptional, do: s.groups},
-		// Labels (docs/internals/agentdb-socket.md#labels).
+		// Labels (docs/internals/agentdb.md#labels).
 		{name: "get-labels", group: "labels", do: s.byAgentID((*store).Labels)},
 	}
 }
 
 // agentVerbs returns the verbs for the database of a single agent
-// (docs/internals/agentdb-socket.md#the-actor-agent).
+// (docs/internals/agentdb.md#the-actor-agent).
 func (s *Server) agentVerbs() []verb {
 	verbs := []verb{
 		{name: "begin", group: "db", flags: argsOptional, doAgent: s.agentCommit},

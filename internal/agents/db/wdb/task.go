@@ -14,7 +14,7 @@ import (
 )
 
 // taskVerbs returns the verbs of the task database, which Wazuh's wazuh-modulesd uses
-// for the upgrades of agents (docs/internals/agentdb-socket.md#the-actor-task).
+// for the upgrades of agents (docs/internals/agentdb.md#the-actor-task).
 func (s *Server) taskVerbs() []verb {
 	return []verb{
 		{name: "sql", group: "db", do: s.taskSQL},

@@ -12,7 +12,7 @@ import (
 const maxUnconfirmedBytes = 64 << 20
 
 // errStuck is returned when one agent's record is larger than a page, so paging can
-// never get past it (docs/internals/agentdb-socket.md#sync-agent-info-get).
+// never get past it (docs/internals/agentdb.md#sync-agent-info-get).
 var errStuck = errors.New("the database has an agent whose record does not fit a page: shorten its labels")
 
 // unconfirmed holds chunks that the database has returned and already marked as synced.

@@ -1,6 +1,6 @@
 // Package wdbhttp serves the agent database over HTTP on the Unix socket
 // queue/sockets/wdb-http.sock. The cluster daemon and the API of Wazuh 4.13 and later use
-// this socket (docs/internals/agentdb-http.md).
+// this socket (docs/internals/agentdb.md#the-http-socket).
 package wdbhttp
 
 import (
@@ -38,7 +38,7 @@ const (
 )
 
 // condition means that the database's HTTP socket can't be created; the node retries
-// (docs/internals/agentdb-http.md).
+// (docs/internals/agentdb.md#the-http-socket).
 var condition = status.Declaration{
 	Name:     "database-http",
 	Severity: status.Warning,

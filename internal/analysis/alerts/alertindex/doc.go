@@ -1,5 +1,5 @@
 // Package alertindex reads the JSON files of alerts and archives in blocks, and keeps an index of these
-// blocks (docs/internals/formats-alerts.md#the-search-index).
+// blocks (docs/internals/formats.md#the-search-index).
 //
 // The index only makes reading faster. File.Rest reads whatever it doesn't cover, and Indexer.Run builds
 // it again if it is deleted or damaged.

@@ -8,7 +8,7 @@ import (
 )
 
 // The values of a block are a version byte, and then the size and the bytes of each
-// alertquery.Column (docs/internals/formats-alerts.md#values-in-the-search-index). All numbers are uvarints.
+// alertquery.Column (docs/internals/formats.md#values-in-the-search-index). All numbers are uvarints.
 //
 // A column has a code for each row, or for each kind: 1 more than the number of a list, or newList
 // and the values of the next list. A value begins with its head: number<<3 | form<<1 | isLast.

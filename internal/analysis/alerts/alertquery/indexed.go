@@ -3,7 +3,7 @@ package alertquery
 import "slices"
 
 // This file lists the fields whose values an index holds
-// (docs/internals/formats-alerts.md#values-in-the-search-index).
+// (docs/internals/formats.md#values-in-the-search-index).
 
 // Column is a set of fields whose values an index stores together.
 type Column uint8

@@ -1,6 +1,6 @@
 // Package archivegaps records the periods in which a node has written no archives.json, so that a
 // search can name them (docs/reference/search.md#periods-without-archives). The analysis calls Note when
-// it starts or reloads (docs/internals/formats-alerts.md#the-record-of-periods-without-archives).
+// it starts or reloads (docs/internals/formats.md#the-record-of-periods-without-archives).
 package archivegaps
 
 import (

@@ -1,5 +1,5 @@
 // Package mitre provides the MITRE ATT&CK knowledge base
-// (docs/internals/formats-rules.md#the-mitre-database). The names of all techniques and tactics are
+// (docs/internals/formats.md#the-mitre-database). The names of all techniques and tactics are
 // built in. A home can also have a whole database, which is either Wazuh's or made from MITRE's STIX
 // bundle by [Convert].
 //

@@ -2,7 +2,7 @@ package replay
 
 import "fmt"
 
-// remark is a kind of fault or note about lines of an input (docs/reference/replay.md#notes-and-faults).
+// remark is a kind of fault or note about lines of an input (docs/reference/rule-tools.md#notes-and-faults).
 type remark uint8
 
 // Remarks before firstNote make the answer unreliable.

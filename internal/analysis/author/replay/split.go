@@ -18,7 +18,7 @@ import (
 	"testudo/internal/platform/textfile"
 )
 
-// form is the way in which a record holds an event (docs/reference/replay.md#formats).
+// form is the way in which a record holds an event (docs/reference/rule-tools.md#formats).
 type form uint8
 
 const (

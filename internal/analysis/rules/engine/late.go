@@ -10,7 +10,7 @@ import (
 	"testudo/internal/analysis/rules/sigmawindow"
 )
 
-// This file lets late lines count by their own times (docs/reference/late-lines.md).
+// This file lets late lines count by their own times (docs/reference/rules.md#late-lines).
 
 // To learn the zones of logs, a worker also reads stamps that no rule needs: at most one in each
 // sampleInterval, averaged over sampleBurst.

@@ -7,7 +7,7 @@ import (
 	"testudo/internal/analysis/rules/rule"
 )
 
-// This file finds out whether a rule could judge an event (docs/reference/sources.md#understood-lines).
+// This file finds out whether a rule could judge an event (docs/reference/inputs.md#understood-lines).
 
 // Rule groups that override whether a match counts as understood.
 const (

@@ -19,7 +19,7 @@ import (
 
 // This file saves and restores what the engine remembers: the events of frequency rules,
 // "ignore" periods, accumulated fields, the scenarios' logins and the windows of Sigma's correlations. A snapshot and
-// a worker's changes are sequences of the same records (docs/internals/formats-inputs.md#the-rules-memory).
+// a worker's changes are sequences of the same records (docs/internals/formats.md#the-rules-memory).
 
 // The kinds of records.
 const (

@@ -11,7 +11,7 @@ import (
 	"testudo/internal/analysis/rules/scenario"
 )
 
-// This file applies the scenarios (docs/reference/scenarios.md). They are tried after the other
+// This file applies the scenarios (docs/reference/shipped-rules.md#scenarios). They are tried after the other
 // rules, so they never take an event from a product's own counting rule.
 
 // scenarios holds the rules with <scenario>.

@@ -3,7 +3,7 @@ package list
 import "strings"
 
 // Format reads the lines that public blocklists have and Wazuh's lists don't
-// (docs/reference/addresses.md#lists).
+// (docs/reference/rules.md#lists).
 type Format struct {
 	// isPlain is set if no line is KEY:VALUE. Wazuh finds nothing in such a list, so its lines can
 	// get a meaning without changing an existing list.

@@ -16,7 +16,7 @@ const (
 )
 
 // Clock supplies the years and time zones that the stamps of one log leave out
-// (docs/reference/replay.md#years-and-time-zones).
+// (docs/reference/rule-tools.md#years-and-time-zones).
 type Clock struct {
 	zone    *time.Location
 	start   time.Time // see NewClock

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// Stamp is a time as a log writes it (docs/reference/replay.md#time-stamps).
+// Stamp is a time as a log writes it (docs/reference/origins.md#time-stamps).
 type Stamp struct {
 	year, month, day int // year is 0 if the log leaves it out
 	second, nano     int // since midnight

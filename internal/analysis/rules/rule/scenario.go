@@ -8,7 +8,7 @@ import (
 	"testudo/internal/analysis/rules/rulexml"
 )
 
-// Scenario is the text of a rule's <scenario> (docs/reference/scenarios.md). Such a rule is a root
+// Scenario is the text of a rule's <scenario> (docs/reference/shipped-rules.md#scenarios). Such a rule is a root
 // of ScenarioCategory, and is tried after another rule has found a login.
 type Scenario string
 

@@ -29,7 +29,7 @@ func IsSilence(file string) bool {
 }
 
 // Terms are the times of a silence. They are stored in a comment of its file, which Wazuh and earlier
-// releases skip (docs/internals/page.md#silences).
+// releases skip (docs/internals/formats.md#files-of-silences).
 type Terms struct {
 	Created   time.Time `json:"created"`
 	OrEarlier bool      `json:"or_earlier,omitempty"` // Created is only an upper bound

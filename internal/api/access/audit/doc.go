@@ -27,7 +27,7 @@
 //
 // # Crashes
 //
-// A crash neither loses nor repeats an alert (docs/internals/formats-web.md#waiting-audit-records):
+// A crash neither loses nor repeats an alert (docs/internals/formats.md#waiting-audit-records):
 //
 //  1. Before a request or command runs, its process creates a file, locks it, and writes a line
 //     with the outcome Unknown.
@@ -46,7 +46,7 @@
 // # Joined workers
 //
 // The master makes the alerts for a joined worker's logins and changes, because it doesn't trust
-// that worker (docs/internals/extensions-web.md#audit-records-of-joined-workers). A run_as login
+// that worker (docs/internals/extensions.md#audit-records-of-joined-workers). A run_as login
 // there gives two records: a plain login for the password, and then that of run_as.
 //
 // If the name in a failed login could be a password, the record masks it unless the master

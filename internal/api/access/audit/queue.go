@@ -17,7 +17,7 @@ import (
 )
 
 // Each event waits for the analysis in a file of its own, which the node and local commands write
-// alike (docs/internals/formats-web.md#waiting-audit-records).
+// alike (docs/internals/formats.md#waiting-audit-records).
 
 // queueSuffix ends the names of these files, and has the version of their format.
 const queueSuffix = ".v1"

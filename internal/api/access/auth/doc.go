@@ -33,7 +33,7 @@
 // # Single sign-on
 //
 // Only the master talks to the provider, so a worker needs no settings and can state no claims. A
-// sign-on has two steps (docs/internals/extensions-web.md#single-sign-on):
+// sign-on has two steps (docs/internals/extensions.md#single-sign-on):
 //
 //  1. The master makes a ticket from an expiry and a random text. State, nonce and PKCE verifier
 //     are HMACs of the ticket under the signing key. The browser gets the ticket as a cookie, and

@@ -25,7 +25,7 @@ const (
 const actionRevoke = "security:revoke"
 
 // Functions returns the API functions for revoking tokens, and the API functions that
-// workers call to authenticate their clients (docs/internals/token-functions.md).
+// workers call to authenticate their clients (docs/internals/functions.md#logins-and-tokens).
 func (s *Service) Functions() []dapi.Function {
 	revoke := dapi.Function{Module: moduleCore, Name: "revoke_tokens", Type: dapi.DistributedMaster}
 	revokeIfPermitted := dapi.Function{

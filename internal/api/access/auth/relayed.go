@@ -11,7 +11,7 @@ import (
 )
 
 // This file holds the master's rules for logins that a restricted worker passes on
-// (docs/internals/token-functions.md#with-joined-workers).
+// (docs/internals/functions.md#with-joined-workers).
 
 const (
 	// redeemTime is how long after a login the worker may ask for its token.

@@ -12,7 +12,7 @@ import (
 )
 
 // Arguments and answers of the functions that workers call on a Testudo master
-// (docs/internals/token-functions.md).
+// (docs/internals/functions.md#logins-and-tokens).
 type (
 	passwordArgs struct {
 		User     string     `json:"user" required:"true"`

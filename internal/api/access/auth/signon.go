@@ -35,7 +35,7 @@ type Return struct {
 	Description string `json:"error_description,omitempty"`
 }
 
-// Arguments and answers of the master's functions (docs/internals/extensions-web.md#single-sign-on).
+// Arguments and answers of the master's functions (docs/internals/extensions.md#single-sign-on).
 type (
 	signOnArgs struct {
 		Client   netip.Addr `json:"client"`

@@ -15,7 +15,7 @@ import (
 )
 
 // Arguments and answers of the functions that Wazuh's API calls on its master
-// (docs/internals/token-functions.md). check_user_master takes passwordArgs.
+// (docs/internals/functions.md#logins-and-tokens). check_user_master takes passwordArgs.
 type (
 	userAnswer struct {
 		Result bool `json:"result"`

@@ -13,7 +13,7 @@ import (
 
 // A person is a user who logs in by single sign-on. A person has no password and no linked
 // roles; in place of the hash, the database holds the Account and the roles of the last login
-// (docs/internals/formats-web.md#people-of-single-sign-on-in-rbacdb).
+// (docs/internals/formats.md#people-of-single-sign-on-in-rbacdb).
 
 // personPrefix begins the name of each person. The API refuses a colon in other users' names.
 const personPrefix = "sso:"

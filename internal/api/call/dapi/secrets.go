@@ -11,7 +11,7 @@ import (
 )
 
 // This file hides secrets from users who may read a node's configuration but not change it
-// (docs/internals/node-functions.md#secrets).
+// (docs/internals/functions.md#secrets).
 
 // showsNodeSecrets and showsGroupSecrets list the functions whose answers can hold a secret.
 var (

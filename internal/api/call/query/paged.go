@@ -23,7 +23,7 @@ const (
 	// halved whenever a reply is too large.
 	valuesPerPage = 2000
 	// maxStatementBytes is the longest statement that fits into a request
-	// (docs/internals/agentdb-socket.md#requests).
+	// (docs/internals/agentdb.md#requests).
 	maxStatementBytes = 65000
 )
 

@@ -1,5 +1,5 @@
 // Package redact hides the credentials in ossec.conf and agent.conf, and puts them back
-// into an uploaded text (docs/internals/node-functions.md#secrets). It doesn't need
+// into an uploaded text (docs/internals/functions.md#secrets). It doesn't need
 // well-formed XML, because broken files and comments hold credentials too.
 package redact
 

@@ -67,7 +67,7 @@ type ChangeConfig struct {
 }
 
 // Changes implements the API functions that modify groups and agents or send commands
-// to agents (docs/internals/agent-functions.md).
+// to agents (docs/internals/functions.md#agents-and-groups).
 type Changes struct {
 	cfg       ChangeConfig
 	keys      func() *keytable.Table

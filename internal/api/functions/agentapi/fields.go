@@ -8,7 +8,7 @@ import (
 )
 
 // agentTable describes the agent table for API queries
-// (docs/internals/agent-functions.md#reading-agents).
+// (docs/internals/functions.md#reading-agents).
 func (a *API) agentTable() *query.Table {
 	_, external := a.cfg.Database.(External)
 	return &query.Table{

@@ -12,7 +12,7 @@ import (
 	"testudo/internal/platform/dotted"
 )
 
-// Parts of the messages to agents (docs/internals/agent-functions.md#messages-to-agents).
+// Parts of the messages to agents (docs/internals/functions.md#messages-to-agents).
 const (
 	toAgent     = "(msg_to_agent) [] "
 	restartNew  = `{"version": 1, "origin": {"module": "framework"}, "command": "restart-wazuh0", "parameters": {"extra_args": [], "alert": {}}}`

@@ -8,7 +8,7 @@ import (
 )
 
 // This file parses the rootcheck files of a group: rootkit signatures and system audit
-// policies (docs/internals/agent-functions.md#reading-groups).
+// policies (docs/internals/functions.md#reading-groups).
 
 // allLines splits text into lines, without line endings.
 func allLines(text string) []string {

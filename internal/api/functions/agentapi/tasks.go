@@ -19,7 +19,7 @@ const taskStatus = "task:status"
 // errNoTasks is returned on a node without a task database.
 var errNoTasks = errcode.New(errcode.DatabaseUnreachable, "this node has no task database")
 
-// taskFields describes the task table for API queries (docs/internals/agent-functions.md#tasks).
+// taskFields describes the task table for API queries (docs/internals/functions.md#tasks).
 var taskFields = []query.Field{
 	{Name: "task_id", Column: "TASK_ID", Kind: query.Number},
 	{Name: "agent_id", Column: "AGENT_ID", Kind: query.Number},

@@ -3,7 +3,7 @@
 //
 // Alerts stay in the files of the node that raised them. Every node has a Store, which searches these
 // files, and offers it to other nodes as functions of the distributed API (functions.go;
-// docs/internals/extensions-alerts.md#searches-of-alerts). A Cluster asks all nodes and merges their
+// docs/internals/extensions.md#searches-of-alerts). A Cluster asks all nodes and merges their
 // answers. Package alertquery parses and matches queries, and package alertindex reads the files.
 //
 // # Jobs

@@ -1,5 +1,5 @@
 // Package editapi implements the API's functions that edit a file without overwriting a newer change,
-// and the functions for silences and trusted addresses (docs/internals/page.md#editing).
+// and the functions for silences and trusted addresses.
 package editapi
 
 import (

@@ -2,7 +2,7 @@
 // Package alertsearch applies these states to searches.
 //
 // The master's Store is a log of acts, which it keeps in a table of the ledger
-// (docs/internals/formats-alerts.md#the-table-of-the-inbox). Acts are only added and dropped, so two
+// (docs/internals/formats.md#the-table-of-the-inbox). Acts are only added and dropped, so two
 // requests can't overwrite each other.
 //
 // # What a user has seen
@@ -23,5 +23,5 @@
 // Every node has the GroupStates with which its searches tell closed alerts from open ones. A StateChange
 // closes or reopens a selection, and the latest change that covers an alert gives its state. A worker
 // keeps its Copy only in memory, and updates it when a search needs that
-// (docs/internals/extensions-alerts.md#states-of-the-inbox).
+// (docs/internals/extensions.md#states-of-the-inbox).
 package inbox

@@ -22,7 +22,7 @@ import (
 )
 
 // This file has the formats of the ledger's table and of tickets
-// (docs/internals/formats-alerts.md#the-table-of-the-inbox).
+// (docs/internals/formats.md#the-table-of-the-inbox).
 
 const (
 	headKey   = "1/head" // the 1 is the format's version

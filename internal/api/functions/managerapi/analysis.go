@@ -19,7 +19,7 @@ import (
 )
 
 // This file has the functions that pass events to the analysis
-// (docs/internals/node-functions.md#events-and-rule-tests).
+// (docs/internals/functions.md#events-and-rule-tests).
 
 const (
 	logtestRun  = "logtest:run"

@@ -39,7 +39,7 @@ const (
 )
 
 // Daemons derives the state of each Wazuh daemon from its files in var/run
-// (docs/internals/node-functions.md#daemon-states). It implements dapi.Daemons.
+// (docs/internals/functions.md#daemon-states). It implements dapi.Daemons.
 type Daemons struct {
 	Dir      string                   // the installation directory
 	Embedded []string                 // daemons that this process replaces; they count as running

@@ -1,5 +1,5 @@
 // Package managerapi implements the distributed API functions that concern the local
-// node (docs/internals/node-functions.md): daemon status, configuration, logs and statistics. It
+// node (docs/internals/functions.md#nodes): daemon status, configuration, logs and statistics. It
 // also implements the functions that query an agent through the node it is connected
 // to.
 //

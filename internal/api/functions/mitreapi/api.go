@@ -1,5 +1,5 @@
 // Package mitreapi implements the API functions for the MITRE ATT&CK knowledge base
-// (docs/internals/module-functions.md#mitre). It reads the home's database. Without one, it
+// (docs/internals/functions.md#mitre). It reads the home's database. Without one, it
 // lists the built-in techniques and tactics.
 package mitreapi
 

@@ -1,6 +1,6 @@
 // Package moduleapi implements the API functions for agents' scan results: file integrity,
 // inventory, security policies, rootcheck, CIS-CAT and vulnerabilities
-// (docs/internals/module-functions.md).
+// (docs/internals/functions.md#agents-data).
 //
 // The data is in the per-agent databases, queue/db/NNN.db. The functions reach them
 // with requests in the protocol of wazuh-db, so they work alike with an embedded and an

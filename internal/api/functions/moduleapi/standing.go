@@ -16,7 +16,7 @@ import (
 )
 
 // This file adds to an answer how old its data is, and which agents it may lack
-// (docs/internals/module-functions.md#age-and-stale-data).
+// (docs/internals/functions.md#age-and-stale-data).
 
 // DataMoves knows how current this node's data of an agent is. datamove.Keeper implements it.
 type DataMoves interface {

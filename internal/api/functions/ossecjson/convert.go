@@ -1,5 +1,5 @@
 // Package ossecjson converts ossec.conf and agent.conf to the JSON that Wazuh's API
-// returns (docs/internals/node-functions.md#ossecconf-as-json). All values stay strings.
+// returns (docs/internals/functions.md#ossecconf-as-json). All values stay strings.
 // A table defines which options are lists and how repeated sections combine.
 package ossecjson
 

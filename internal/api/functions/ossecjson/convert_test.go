@@ -13,7 +13,7 @@ import (
 )
 
 // TestMain_Sections compares the conversion with the observed output of a Wazuh node
-// (docs/internals/node-functions.md#ossecconf-as-json).
+// (docs/internals/functions.md#ossecconf-as-json).
 func TestMain_Sections(t *testing.T) {
 	tests := []struct{ name, conf, want string }{
 		{"text", `<global><aa> pad </aa></global>`, `{"global":{"aa":" pad "}}`},

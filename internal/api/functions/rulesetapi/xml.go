@@ -44,7 +44,7 @@ func appendText(dst []byte, s string) []byte {
 }
 
 // elementsToJSON encodes elements as one JSON object. The API returns a file in this
-// form unless the request sets "raw" (docs/internals/ruleset-functions.md#reading-one-file).
+// form unless the request sets "raw" (docs/internals/functions.md#reading-one-file).
 func elementsToJSON(elements []*ossecxml.Element) []byte {
 	return appendContent(nil, nil, elements, "")
 }

@@ -30,7 +30,7 @@ const expiryNotice = 30 * 24 * time.Hour
 var oldestVersions = map[string]uint16{"tlsv1": tls.VersionTLS10, "tlsv1.1": tls.VersionTLS11, "tlsv1.3": tls.VersionTLS13} // read-only
 
 // certificateExpires means that the API's certificate expires within 30 days, or has expired
-// (docs/api.md#use-your-own-certificate).
+// (docs/security.md#replace-the-web-uis-certificate).
 var certificateExpires = status.Declaration{
 	Name:     "api-certificate-expires",
 	Severity: status.Warning,
@@ -38,7 +38,7 @@ var certificateExpires = status.Declaration{
 }
 
 // certificateUnusable means that the changed files of the API's certificate can't be used
-// (docs/api.md#use-your-own-certificate).
+// (docs/security.md#replace-the-web-uis-certificate).
 var certificateUnusable = status.Declaration{
 	Name:     "api-certificate-unusable",
 	Severity: status.Warning,

@@ -1,5 +1,5 @@
 // Package agentdata lets any node ask the others for an agent's data, through the master
-// (docs/internals/extensions-inputs.md#an-agents-data). It treats the requests and replies as opaque JSON.
+// (docs/internals/extensions.md#an-agents-data). It treats the requests and replies as opaque JSON.
 package agentdata
 
 import (

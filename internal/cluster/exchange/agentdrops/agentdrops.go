@@ -1,5 +1,5 @@
 // Package agentdrops tells the master which agents have dropped log lines, and finds the agents whose
-// settings would drop some in a move (docs/reference/moving-agents.md#what-an-agent-drops).
+// settings would drop some in a move (docs/reference/agents.md#what-an-agent-drops).
 package agentdrops
 
 import (

@@ -67,7 +67,7 @@ type Loss struct {
 	Logs     map[string]uint64 // the number of lines, by log
 }
 
-// record holds an agent's announced counters (docs/internals/formats-cluster.md#counters-of-dropped-log-lines).
+// record holds an agent's announced counters (docs/internals/formats.md#counters-of-dropped-log-lines).
 type record struct {
 	Counts
 	Saved int64 `json:"saved"` // in Unix seconds

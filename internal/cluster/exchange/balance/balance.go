@@ -1,5 +1,5 @@
 // Package balance drains nodes and spreads the agents over the others
-// (docs/reference/moving-agents.md). The master decides how many agents leave a node, and the
+// (docs/reference/agents.md#moving-agents). The master decides how many agents leave a node, and the
 // node chooses them. Where they go is up to the agents and their load balancer, so the master
 // works in rounds and checks the effect of each.
 package balance

@@ -5,7 +5,7 @@
 // master.go and worker.go implement the two ends of the exchange. local.go scans the master's own
 // files, gate.go holds back broken files and accidental deletions, and rescue.go archives the files
 // that a worker is about to lose. Their state is described in
-// docs/internals/formats-cluster.md#state-of-synchronised-files.
+// docs/internals/formats.md#state-of-synchronised-files.
 //
 // # Generations
 //
