@@ -45,7 +45,7 @@ func (d *daemonReader) unusedOptions(global *ossecxml.Element, sections map[stri
 		}
 	}
 	to := global.Child("email_to")
-	if to != nil && d.config.Runs(MailService) && childText(global, "email_notification") != "yes" && !strings.Contains(to.Text, "@example.wazuh.com") {
+	if to != nil && d.config.Runs(MailService) && childText(global, "email_notification") != "yes" && !strings.Contains(to.Text, "@"+MailPlaceholder) {
 		d.warnf(to.Line, "global.email_to", "<email_to> gets no mail, because <email_notification> isn't yes; set that (the key mail.enabled), or remove the address")
 	}
 	first := firstResponseOption(sections["active-response"], "repeated_offenders")

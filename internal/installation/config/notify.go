@@ -15,6 +15,8 @@ type Notifications struct {
 	Integrations []Integration  `setting:"/integration"`
 	Syslog       []SyslogOutput `setting:"/syslog_output"`
 	Sockets      []SocketOutput `setting:"/socket"`
+	// DormantRecipients holds the addresses that would get alerts if mail weren't turned off.
+	DormantRecipients []string `setting:"/mail.dormant_recipients"`
 	// Unusable holds the errors of the destinations that were skipped because their
 	// settings are invalid. These errors don't keep a node from starting.
 	Unusable []Problem

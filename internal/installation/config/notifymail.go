@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/lazyregexp"
 )
 
@@ -115,6 +116,7 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 		for _, rule := range rules {
 			d.warnf(rule.Line, rule.Name, "has no effect, because <email_notification> in <global> isn't yes")
 		}
+		d.config.Notifications.DormantRecipients = writtenRecipients(append([]*ossecxml.Element{global}, rules...))
 		return
 	}
 	global.Name, global.Line = "global", global.Child("email_notification").Line
@@ -144,6 +146,22 @@ func (d *daemonReader) mail(global *ossecxml.Element, rules []*ossecxml.Element,
 		r.reject("email_to", "there is no recipient")
 	}
 	m.Enabled = !r.failed
+}
+
+// MailPlaceholder is the domain of the server and the addresses in Wazuh's default ossec.conf.
+const MailPlaceholder = "example.wazuh.com"
+
+// writtenRecipients returns the texts of the sections' <email_to>, without repeats and placeholders.
+func writtenRecipients(sections []*ossecxml.Element) (addresses []string) {
+	for _, section := range sections {
+		for _, option := range section.Children {
+			address := strings.TrimSpace(option.Text)
+			if option.Name == "email_to" && address != "" && !strings.HasSuffix(address, MailPlaceholder) {
+				addresses = distinct.Append(addresses, address)
+			}
+		}
+	}
+	return addresses
 }
 
 // mailAddress matches a valid SMTP recipient: an address, or the name of a local user.

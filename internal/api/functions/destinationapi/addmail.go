@@ -14,11 +14,7 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-const (
-	mailSection = "email_alerts"
-	// placeholderDomain ends the server and the addresses in Wazuh's default ossec.conf.
-	placeholderDomain = "example.wazuh.com"
-)
+const mailSection = "email_alerts"
 
 // plainAddress is stricter than ossec.conf, because a sendmail program may read |, / or - as a command,
 // a file or a flag.
@@ -65,7 +61,7 @@ func valuesOf(d *confedit.Draft, name string) []string {
 		panic(err) // the names are constants
 	}
 	values, _ := d.Get(key)
-	return slices.DeleteFunc(slices.Clone(values), func(value string) bool { return strings.HasSuffix(value, placeholderDomain) })
+	return slices.DeleteFunc(slices.Clone(values), func(value string) bool { return strings.HasSuffix(value, config.MailPlaceholder) })
 }
 
 func valueOf(d *confedit.Draft, name string) string { return strings.Join(valuesOf(d, name), "") }

@@ -236,6 +236,18 @@ func TestAddMail_WakesNobodyAndNoProgram(t *testing.T) {
 	h.expect("a@example.com (mail): from level 10")
 }
 
+func TestList_NamesTheRecipientsWhileMailIsOff(t *testing.T) {
+	mailOff := strings.Replace(mailOn, "yes", "no", 1)
+	h := newHome(t, mailOff+"<email_alerts><email_to>ops@example.com</email_to></email_alerts>\n")
+	if got := fmt.Sprint(ListOf(h.config()).Problems); !strings.Contains(got, "no alerts go to all@example.com, ops@example.com.") {
+		t.Errorf("got %s", got)
+	}
+	h = newHome(t, strings.Replace(mailOff, "all@example.com", "recipient@"+config.MailPlaceholder, 1))
+	if got := ListOf(h.config()).Problems; got != nil {
+		t.Errorf("with Wazuh's placeholder: got %q", got)
+	}
+}
+
 func TestRemove_HandWrittenSections(t *testing.T) {
 	h := newHome(t, mailOn+`<email_alerts><email_to>all@example.com</email_to><email_to>b@example.com</email_to><level>12</level><do_not_delay/></email_alerts>
 		<integration><name>slack</name><hook_url_file>etc/mine.url</hook_url_file><rule_id>1,2</rule_id></integration>

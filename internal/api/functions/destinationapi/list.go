@@ -86,6 +86,11 @@ func ListOf(cfg *config.Config) *List {
 	for _, p := range cfg.Notifications.Unusable {
 		list.Problems = append(list.Problems, strings.TrimPrefix(p.String(), cfg.Home+"/"))
 	}
+	if dormant := cfg.Notifications.DormantRecipients; len(dormant) > 0 {
+		list.Problems = append(list.Problems, fmt.Sprintf("Mail is off, so no alerts go to %s. "+
+			"Turn it on with 'testudo config set mail.enabled true', or remove each with 'testudo destinations remove ADDRESS'.",
+			logging.Printable(strings.Join(dormant, ", "))))
+	}
 	for _, s := range []config.Service{config.IntegrationService, config.MailService, config.SyslogOutputService} {
 		if !cfg.Runs(s) {
 			list.Problems = append(list.Problems, fmt.Sprintf("The destinations of %s aren't listed, because %s is external.", s.Daemon(), s.Setting()))
