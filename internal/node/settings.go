@@ -58,7 +58,8 @@ func (s *roleRunner) masterHistory(_ context.Context, r *role) (rolePart, error)
 			confighistory.SettingsSource: &confighistory.Settings{Master: m.settings},
 			confighistory.FilesSource:    &confighistory.Files{Master: m.files, Home: s.home, Config: s.cfg},
 		},
-		Limits: func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
+		Observe: func() func(context.Context) []string { return m.changes.Observe() }, // a later part builds m.changes
+		Limits:  func() (int, int64) { return s.cfg.Testudo.History.Entries, int64(s.cfg.Testudo.History.Bytes) },
 	})
 	return rolePart{
 		tasks:    []task{{"history", m.history.Run}},

@@ -86,7 +86,8 @@ type rollbackCmd struct {
 func (*rollbackCmd) Help() string {
 	return "Without an entry, it discards the edits that the master holds back, or else undoes the last change. " +
 		"It shows the difference and asks first. " +
-		"The result is checked like any change and becomes a new entry. A held edit that it replaces is saved in backup/db."
+		"The result is checked like any change and becomes a new entry. A held edit that it replaces is saved in backup/db. " +
+		"If settings change, it says on which nodes they are in force."
 }
 
 // Run shows the plan, asks for confirmation and rolls back.

@@ -88,24 +88,32 @@ func (c change) action() string {
 
 // Handle answers Command.
 func (h *History) Handle(ctx context.Context, r Request) (Report, error) {
-	var report Report
-	var err error
 	switch r.Op {
 	case OpWriting:
 		h.authors.begin(write{by: Author{Kind: ByCommand, Account: logging.Cut(r.Account)}, id: logging.Cut(r.ID)})
+		return Report{}, nil
 	case OpWrote:
 		if w := h.authors.claim(r.ID); w != nil {
 			h.finishWrite(ctx, w, r.Paths)
 		}
-	default:
-		h.rescan(ctx)
-		err = h.locked(ctx, func() (err error) {
-			report, err = h.answer(ctx, r)
-			return err
-		})
+		return Report{}, nil
 	}
+
+	h.rescan(ctx)
+	var confirm func(context.Context) []string
+	if r.Op == OpRollback && h.cfg.Observe != nil {
+		confirm = h.cfg.Observe()
+	}
+	var report Report
+	err := h.locked(ctx, func() (err error) {
+		report, err = h.answer(ctx, r)
+		return err
+	})
 	if err != nil {
 		return Report{}, err
+	}
+	if confirm != nil { // without the lock, because it waits for the nodes
+		report.Notes = append(confirm(ctx), report.Notes...)
 	}
 	return report, nil
 }

@@ -1,10 +1,3 @@
-// Package confighistory records the changes of settings, rules, decoders, lists and groups' files
-// that a master accepts, shows them, and undoes them (docs/internals/history.md).
-//
-// record.go compares the accepted files with the recorded ones, author.go finds out who
-// changed them, and store.go keeps the result. command.go answers "testudo config", with
-// diff.go and rollback.go. files.go and settings.go are the two sources of files. audit.go passes
-// edits to the audit log.
 package confighistory
 
 import (
@@ -82,6 +75,9 @@ type Config struct {
 	Tables  *ledger.Tables
 	Sources map[string]Source
 	Limits  func() (entries int, bytes int64)
+	// Observe is called before a rollback, and its result afterwards, to say on which nodes the changed
+	// settings are in force. It may be nil.
+	Observe func() (confirm func(context.Context) []string)
 	Audit   *audit.Log // may be nil
 	Health  *status.Board
 	Log     *slog.Logger

@@ -1,12 +1,9 @@
-// Package settingsapi implements the API's functions that read and change settings by their keys
-// (docs/internals/settings.md#changes-by-key). Other functions that change settings use API.Change.
 package settingsapi
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
-	"slices"
 
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
@@ -157,18 +154,27 @@ func (a *API) Change(ctx context.Context, c *dapi.Call, edit func(*confedit.Draf
 	for _, file := range edited.Files {
 		c.Wrote(file)
 	}
-	report := a.cfg.AwaitNodes(ctx)
 	outcome := NewOutcome(edited)
-	for _, s := range report.Nodes {
-		outcome.Nodes = append(outcome.Nodes, StateOf(s, edited.Settings, s.Node == c.Node))
-	}
-	for _, gap := range report.Missing {
-		hasState := slices.ContainsFunc(report.Nodes, func(s noderestart.State) bool { return s.Node == gap.Node })
-		if !hasState {
-			outcome.Nodes = append(outcome.Nodes, NodeState{gap.Node, Unknown, gap.Detail + "; a node that follows the master gets the change when it is back"})
-		}
-	}
+	outcome.Nodes = statesIn(a.cfg.AwaitNodes(ctx), edited.Settings, c.Node)
 	return outcome, nil
+}
+
+// Observe notes the accepted settings, before a change that doesn't go through Change, such as a rollback.
+// Call confirm after that change. It waits like Change, and returns sentences that say on which nodes the
+// change is in force. It returns none if the settings are the same.
+func (a *API) Observe() (confirm func(context.Context) []string) {
+	before := a.cfg.Files.Review()
+	return func(ctx context.Context) []string {
+		changed := a.cfg.Files.Review().Differences(before)
+		if len(changed) == 0 {
+			return nil
+		}
+		report := a.cfg.AwaitNodes(ctx)
+		for _, s := range report.Nodes { // a node may have other names for settings than the files have
+			changed = append(changed, s.NeedsRestart...)
+		}
+		return nodeLines(statesIn(report, changed, a.cfg.Running().Cluster.NodeName))
+	}
 }
 
 // Refusal gives a number to an error of an edit, unless it has one.

@@ -48,6 +48,22 @@ func NewOutcome(edited settings.Edited) *Outcome {
 	return o
 }
 
+// statesIn returns the state on each node of a change of some settings. master names the node whose files
+// were changed.
+func statesIn(report noderestart.Report, changed []string, master string) []NodeState {
+	states := []NodeState{}
+	for _, s := range report.Nodes {
+		states = append(states, StateOf(s, changed, s.Node == master))
+	}
+	for _, gap := range report.Missing {
+		hasState := slices.ContainsFunc(report.Nodes, func(s noderestart.State) bool { return s.Node == gap.Node })
+		if !hasState {
+			states = append(states, NodeState{gap.Node, Unknown, gap.Detail + "; a node that follows the master gets the change when it is back"})
+		}
+	}
+	return states
+}
+
 // StateOf returns the state on a node of a change of some settings. hasEdited says that the change was
 // made in this node's own files.
 func StateOf(s noderestart.State, changed []string, hasEdited bool) NodeState {
@@ -102,8 +118,17 @@ func (o *Outcome) Lines() (lines []string) {
 	} else {
 		lines = append(lines, "Nothing has changed, because the settings were so already.")
 	}
-	var alike []NodeState // Node lists all nodes with this state and detail
-	for _, n := range o.Nodes {
+	lines = append(lines, nodeLines(o.Nodes)...)
+	for _, warning := range o.Warnings {
+		lines = append(lines, "Warning: "+strings.TrimSuffix(warning, ".")+".")
+	}
+	return lines
+}
+
+// nodeLines returns a sentence for each group of nodes that have the same state and detail.
+func nodeLines(nodes []NodeState) (lines []string) {
+	var alike []NodeState // Node lists all nodes of a group
+	for _, n := range nodes {
 		i := slices.IndexFunc(alike, func(other NodeState) bool { return other.State == n.State && other.Detail == n.Detail })
 		if i < 0 {
 			alike = append(alike, n)
@@ -113,9 +138,6 @@ func (o *Outcome) Lines() (lines []string) {
 	}
 	for _, n := range alike {
 		lines = append(lines, n.sentence())
-	}
-	for _, warning := range o.Warnings {
-		lines = append(lines, "Warning: "+strings.TrimSuffix(warning, ".")+".")
 	}
 	return lines
 }

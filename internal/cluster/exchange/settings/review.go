@@ -33,6 +33,18 @@ type Review struct {
 // different files.
 func (m *Master) Review() *Review { return m.reviewed.Load() }
 
+// Differences returns the names of the accepted settings that differ in an earlier Review. A file without
+// settings, such as a credential, has its own name. If either Review is nil, the result is empty.
+func (r *Review) Differences(earlier *Review) (names []string) {
+	if r == nil || earlier == nil {
+		return nil
+	}
+	for _, file := range earlier.Accepted.changesTo(r.Accepted).paths() {
+		names = append(names, differences(file, earlier.Accepted[file], r.Accepted[file])...)
+	}
+	return names
+}
+
 // Subscribe signals wake whenever the result of Review changes, until cancel is called. There can
 // be one subscriber.
 func (m *Master) Subscribe(wake chan<- struct{}) (cancel func()) {
