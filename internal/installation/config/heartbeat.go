@@ -20,15 +20,15 @@ func defaultHeartbeat() Heartbeat { return Heartbeat{Interval: time.Minute} }
 func heartbeatFields() []field {
 	return []field{
 		{path: "heartbeat.url", at: func(c *Config) any { return &c.Heartbeat.URL },
-			doc: "The master calls this URL while it analyses events and writes alerts, so that an outside\nservice notices when the calls stop."},
-		{path: "heartbeat.url_file", check: anyText, at: func(c *Config) any { return &c.Heartbeat.URLFile },
-			doc: "A file with that URL, such as etc/heartbeat.url, in place of url."},
+			doc: "The master calls this URL while it analyses events and writes alerts, so that an outside service notices when the calls stop."},
+		{path: "heartbeat.url_file", check: checkURLFile, at: func(c *Config) any { return &c.Heartbeat.URLFile },
+			doc: "A file with the URL, such as etc/heartbeat.url, in place of heartbeat.url. The master reads it for each call."},
 		{path: "heartbeat.interval", min: 1, max: day, at: func(c *Config) any { return &c.Heartbeat.Interval },
-			doc: "The time between two calls."},
+			doc: "The time between two calls. A failed call is repeated after 5 seconds, and then with growing pauses."},
 		{path: "heartbeat.proxy_url", at: func(c *Config) any { return &c.Heartbeat.Proxy },
-			doc: "The proxy for these calls. The default follows HTTPS_PROXY, HTTP_PROXY and NO_PROXY."},
+			doc: "An HTTP or HTTPS proxy for the calls. The default follows $HTTPS_PROXY, $HTTP_PROXY and $NO_PROXY."},
 		{path: "heartbeat.ca_file", check: anyText, at: func(c *Config) any { return &c.Heartbeat.CAFile },
-			doc: "The certificate of the authority that signs the server's. The default is the system's."},
+			doc: "A PEM file with the certificate authority of the server; \"\" uses the system's authorities."},
 	}
 }
 
@@ -37,9 +37,5 @@ func (c *Config) finishHeartbeat() []Problem {
 	h := &c.Heartbeat
 	h.URLFile = c.Abs(h.URLFile)
 	h.CAFile = c.Abs(h.CAFile)
-	r, line := c.place(0, "heartbeat.url_file")
-	if h.URLFile != "" && h.URL.Reveal() != "" {
-		r.errorf(line, "heartbeat.url_file", "takes the place of heartbeat.url; remove one of them")
-	}
-	return r.problems
+	return c.checkOneURL("heartbeat", h.URL, h.URLFile)
 }

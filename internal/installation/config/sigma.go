@@ -74,9 +74,15 @@ func checkURLFile(text string) error {
 func (c *Config) finishSigma() []Problem {
 	s := &c.Sigma
 	s.URLFile = c.Abs(s.URLFile)
-	r, line := c.place(0, "sigma.url_file")
-	if s.URLFile != "" && s.URL.Reveal() != "" {
-		r.errorf(line, "sigma.url_file", "takes the place of sigma.url; remove one of them")
+	return c.checkOneURL("sigma", s.URL, s.URLFile)
+}
+
+// checkOneURL refuses a section that has both url and url_file.
+func (c *Config) checkOneURL(section string, url SecretURL, file string) []Problem {
+	if file == "" || url.Reveal() == "" {
+		return nil
 	}
+	r, line := c.place(0, section+".url_file")
+	r.errorf(line, section+".url_file", "takes the place of %s.url; remove one of them", section)
 	return r.problems
 }

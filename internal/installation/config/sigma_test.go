@@ -32,6 +32,14 @@ func TestSigmaSource(t *testing.T) {
 	}
 }
 
+func TestHeartbeat_RefusesAURLAsItsFile(t *testing.T) {
+	r := &report{file: "f"}
+	r.settings(Default("/h"), []byte(`heartbeat: {url_file: "https://example.org/s3cret"}`))
+	if got := fmt.Sprint(r.problems); !strings.Contains(got, "a URL belongs in url") || strings.Contains(got, "s3cret") {
+		t.Errorf("got %s", got)
+	}
+}
+
 // Nodes of 0.4 follow the starter file, and refuse even an empty section that they don't know.
 func TestSigmaSource_IsOffAndCommentedOut(t *testing.T) {
 	if Default("").Sigma.IsUsed() || !strings.Contains(Reference(nil), "\n#sigma.url: \"\"\n") {
