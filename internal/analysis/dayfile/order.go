@@ -17,6 +17,10 @@ const orderVersion = 1
 // That is the order of their IDs, until a change of the clock or the zone takes the date back.
 // The writer never returns to a file, so a reader that follows the Order gets each record once.
 // The zero value orders by ID. An Order never changes.
+//
+// While an Order can't be read, destinations wait at the end of their file, "alerts follow" reports a gap,
+// and the node neither starts nor begins a new day's file. If all files are deleted and the date then
+// goes back, a lagging destination gets the new files only if there is just one; otherwise it warns.
 type Order struct {
 	Version int    `json:"version"`
 	Moved   []Move `json:"moved,omitempty"` // in the order of writing

@@ -33,7 +33,7 @@ const (
 var ErrGroupName = errors.New("a group's name is 1 to 255 letters, digits, '_', '.' and '-', and neither \".\" nor \"..\"")
 
 // CheckGroupName returns ErrGroupName unless name is a valid group name
-// (docs/reference/names.md#valid-names). The group's directory has the same name.
+// (docs/reference/settings.md#valid-names). The group's directory has the same name.
 func CheckGroupName(name string) error {
 	if name == "" || len(name) > maxGroupName || name == "." || name == ".." {
 		return ErrGroupName

@@ -46,11 +46,11 @@ func contentKeys(file *Key) []*Key {
 		return []*Key{inFile("oauth_refresh_token", "The user's refresh token, as for Gmail.")}
 	case "credentials_file":
 		return []*Key{
-			inKeys("access_key", accessKeyVariable, "The id of the key at the S3 server."),
-			inKeys("secret_key", secretKeyVariable, "The secret of that key."),
+			inKeys("access_key", accessKeyVariable, "The id of the access key at the S3 server."),
+			inKeys("secret_key", secretKeyVariable, "The secret of the access key."),
 		}
 	case "ca_file", "ca_files":
-		k := inFile("ca", "The certificate of the authority that signs the server's, if the system doesn't know it.")
+		k := inFile("ca", "The certificate authority of the server, if the system doesn't know it.")
 		k.Kind, k.Takes, k.parse = config.KindPEM, "certificates in PEM format", ParseCertificates
 		return []*Key{k}
 	}
@@ -218,7 +218,7 @@ func (u urlOrFile) unset(d *Draft) error {
 }
 
 func enrolmentPasswordKey() *Key {
-	k := secretKey("enrolment.password", "Agents need this password to enrol. Those that have enrolled stay connected.", enrolmentPassword{})
+	k := secretKey("enrolment.password", "Agents need this password to enrol. Agents that have enrolled stay connected.", enrolmentPassword{})
 	k.Setting, k.File = "auth.use_password", config.ConfPath
 	return k
 }

@@ -41,6 +41,7 @@ func agentlessFields() []field {
 	return []field{{
 		path: "agentless.time_limit", min: 1, max: day, at: func(c *Config) any { return &c.Testudo.Agentless.TimeLimit },
 		doc: "How long a script of an <agentless> section may run for one host.",
+		see: "docs/get-logs-in.md#check-a-device-with-a-script",
 	}}
 }
 

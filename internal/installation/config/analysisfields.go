@@ -56,23 +56,38 @@ func analysisOptionFields() []field {
 		return option(name+"_queue_size", 128, 2e6, func(o *AnalysisOptions) any { return at(&o.Queues) })
 	}
 	return []field{
-		option("default_timeframe", 60, hour, func(o *AnalysisOptions) any { return &o.DefaultTimeframe }),
-		option("stats_maxdiff", 10, 999_999, func(o *AnalysisOptions) any { return &o.StatsMaxDiff }),
-		option("stats_mindiff", 10, 999_999, func(o *AnalysisOptions) any { return &o.StatsMinDiff }),
-		option("stats_percent_diff", 5, 9999, func(o *AnalysisOptions) any { return &o.StatsPercentDiff }),
-		option("fts_list_size", 12, 512, func(o *AnalysisOptions) any { return &o.FTSListSize }),
-		option("fts_min_size_for_str", 6, 128, func(o *AnalysisOptions) any { return &o.FTSMinSize }),
-		option("log_fw", 0, 1, func(o *AnalysisOptions) any { return &o.LogFirewall }),
-		option("decoder_order_size", 32, 1024, func(o *AnalysisOptions) any { return &o.DecoderOrderSize }),
-		option("label_cache_maxage", 0, 60, func(o *AnalysisOptions) any { return &o.LabelCacheAge }),
-		option("show_hidden_labels", 0, 1, func(o *AnalysisOptions) any { return &o.ShowHiddenLabels }),
+		option("default_timeframe", 60, hour, func(o *AnalysisOptions) any { return &o.DefaultTimeframe }).
+			described("The timeframe of rules that have none, in seconds."),
+		option("stats_maxdiff", 10, 999_999, func(o *AnalysisOptions) any { return &o.StatsMaxDiff }).
+			described("The alert about too many events tolerates at most this many events above the hourly average."),
+		option("stats_mindiff", 10, 999_999, func(o *AnalysisOptions) any { return &o.StatsMinDiff }).
+			described("The alert about too many events tolerates at least this many events above the hourly average."),
+		option("stats_percent_diff", 5, 9999, func(o *AnalysisOptions) any { return &o.StatsPercentDiff }).
+			described("The alert about too many events tolerates this many per cent above the hourly average."),
+		option("fts_list_size", 12, 512, func(o *AnalysisOptions) any { return &o.FTSListSize }).
+			described("For decoders of the type ids: the number of earlier events with which a new one is compared."),
+		option("fts_min_size_for_str", 6, 128, func(o *AnalysisOptions) any { return &o.FTSMinSize }).
+			described("For decoders of the type ids: the minimum length for similar events to count as known."),
+		option("log_fw", 0, 1, func(o *AnalysisOptions) any { return &o.LogFirewall }).
+			described("Write logs/firewall/firewall.log."),
+		option("decoder_order_size", 32, 1024, func(o *AnalysisOptions) any { return &o.DecoderOrderSize }).
+			described("Maximum number of fields in a decoder's <order>, and of <field> conditions in a rule."),
+		option("label_cache_maxage", 0, 60, func(o *AnalysisOptions) any { return &o.LabelCacheAge }).
+			described("Seconds for which an agent's labels are cached."),
+		option("show_hidden_labels", 0, 1, func(o *AnalysisOptions) any { return &o.ShowHiddenLabels }).
+			described("Show hidden labels in alerts too."),
 		option("rlimit_nofile", 1024, 1<<20, func(o *AnalysisOptions) any { return &o.OpenFiles }),
-		option("min_rotate_interval", 10, day, func(o *AnalysisOptions) any { return &o.MinRotate }),
-		option("event_threads", 0, 32, func(o *AnalysisOptions) any { return &o.EventThreads }),
-		option("rule_matching_threads", 0, 32, func(o *AnalysisOptions) any { return &o.RuleThreads }),
-		option("state_interval", 0, day, func(o *AnalysisOptions) any { return &o.StateInterval }),
+		option("min_rotate_interval", 10, day, func(o *AnalysisOptions) any { return &o.MinRotate }).
+			described("Smallest value of <rotate_interval>, in seconds."),
+		option("event_threads", 0, 32, func(o *AnalysisOptions) any { return &o.EventThreads }).
+			described("Threads of the analysis; 0 is one for each processor."),
+		option("rule_matching_threads", 0, 32, func(o *AnalysisOptions) any { return &o.RuleThreads }).
+			described("The same as analysisd.event_threads; the larger number counts."),
+		option("state_interval", 0, day, func(o *AnalysisOptions) any { return &o.StateInterval }).
+			described("Seconds between updates of var/run/wazuh-analysisd.state; 0 writes no file."),
 		option("debug", 0, 2, func(o *AnalysisOptions) any { return &o.Debug }),
-		queue("decode_event", func(q *AnalysisQueues) *int { return &q.Event }),
+		queue("decode_event", func(q *AnalysisQueues) *int { return &q.Event }).
+			described("Events that the analysis takes from the spool at a time, but at most 512 for each processor."),
 		queue("decode_syscheck", func(q *AnalysisQueues) *int { return &q.Syscheck }),
 		queue("decode_syscollector", func(q *AnalysisQueues) *int { return &q.Syscollector }),
 		queue("decode_rootcheck", func(q *AnalysisQueues) *int { return &q.Rootcheck }),

@@ -152,8 +152,10 @@ func keyRequestFields() []field {
 // authOptionFields returns the internal options of enrolment.
 func authOptionFields() []field {
 	return []field{
-		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.Timeout }},
-		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.TimeoutMicros }},
+		{path: readSeconds, max: hour, at: func(c *Config) any { return &c.Auth.Timeout },
+			doc: "Timeout for an enrolment request, in seconds."},
+		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.TimeoutMicros },
+			doc: "Microseconds that are added to auth.timeout_seconds. They can't both be 0."},
 	}
 }
 

@@ -86,13 +86,16 @@ func optionFields() []field {
 		number("wazuh_db.worker_pool_size", 1, 1024, func(c *Config) any { return &c.Database.Workers }),
 		number("wazuh_db.commit_time_min", 1, day, func(c *Config) any { return &c.Database.CommitTimeMin }),
 		number("wazuh_db.commit_time_max", 1, day, func(c *Config) any { return &c.Database.CommitTimeMax }),
-		number("wazuh_db.open_db_limit", 1, 4096, func(c *Config) any { return &c.Database.OpenFiles }),
+		number("wazuh_db.open_db_limit", 1, 4096, func(c *Config) any { return &c.Database.OpenFiles }).
+			described("Number of agents' databases that stay open."),
 		number("wazuh_db.max_fragmentation", 0, 100, func(c *Config) any { return &c.Database.MaxFragmentation }),
 		number("wazuh_db.fragmentation_threshold", 0, 100, func(c *Config) any { return &c.Database.FragmentationLimit }),
 		number("wazuh_db.fragmentation_delta", 0, 100, func(c *Config) any { return &c.Database.FragmentationDelta }),
 		number("wazuh_db.free_pages_percentage", 0, 100, func(c *Config) any { return &c.Database.FreePages }),
 		number("wazuh_db.check_fragmentation_interval", 1, year, func(c *Config) any { return &c.Database.FragmentationEvery }),
-		number("remoted.shared_reload", 1, day, func(c *Config) any { return &c.Shared.Reload }),
-		number("remoted.merge_shared", 0, 1, func(c *Config) any { return &c.Shared.Merge }),
+		number("remoted.shared_reload", 1, day, func(c *Config) any { return &c.Shared.Reload }).
+			described("Seconds between checks of the groups' files."),
+		number("remoted.merge_shared", 0, 1, func(c *Config) any { return &c.Shared.Merge }).
+			described("Generate merged.mg from the files of each group."),
 	}
 }

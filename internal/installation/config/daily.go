@@ -20,12 +20,19 @@ func defaultDaily() DailyOptions {
 
 func dailyOptionFields() []field {
 	return []field{
-		{path: "monitord.day_wait", max: 600, at: func(c *Config) any { return &c.Daily.DayWait }},
-		{path: "monitord.compress", max: 1, at: func(c *Config) any { return &c.Daily.Compress }},
-		{path: "monitord.sign", max: 1, at: func(c *Config) any { return &c.Daily.Sign }},
-		{path: "monitord.rotate_log", max: 1, at: func(c *Config) any { return &c.Daily.Rotate }},
-		{path: KeepLogDaysOption, max: 500, at: func(c *Config) any { return &c.Daily.KeepLogDays }},
-		{path: "monitord.size_rotate", max: 4096, at: func(c *Config) any { return &c.Daily.RotateMiB }},
-		{path: "monitord.daily_rotations", min: 1, max: 256, at: func(c *Config) any { return &c.Daily.DailyRotations }},
+		{path: "monitord.day_wait", max: 600, at: func(c *Config) any { return &c.Daily.DayWait },
+			doc: "Seconds after midnight at which the work on old files begins."},
+		{path: "monitord.compress", max: 1, at: func(c *Config) any { return &c.Daily.Compress },
+			doc: "Compress old alerts, archives, firewall logs and rotated logs."},
+		{path: "monitord.sign", max: 1, at: func(c *Config) any { return &c.Daily.Sign },
+			doc: "Write .sum files with the checksums of old files."},
+		{path: "monitord.rotate_log", max: 1, at: func(c *Config) any { return &c.Daily.Rotate },
+			doc: "Rotate logs/ossec.log and logs/ossec.json."},
+		{path: KeepLogDaysOption, max: 500, at: func(c *Config) any { return &c.Daily.KeepLogDays },
+			doc: "How many past days of rotated logs are kept. It never applies to alerts."},
+		{path: "monitord.size_rotate", max: 4096, at: func(c *Config) any { return &c.Daily.RotateMiB },
+			doc: "Largest size of ossec.log and ossec.json, in MiB; 0 is no limit."},
+		{path: "monitord.daily_rotations", min: 1, max: 256, at: func(c *Config) any { return &c.Daily.DailyRotations },
+			doc: "Number of rotated logs that are kept of one day."},
 	}
 }

@@ -51,7 +51,7 @@ func ListDeclarations(name string) ([]Declaration, error) {
 		{path: prefix + "url", at: detached(SecretURL{}),
 			doc: "The master downloads the list or GeoIP database from this URL, and keeps it current."},
 		{path: prefix + "url_file", check: checkURLFile, at: detached(""),
-			doc: "A file with that URL, in place of url."},
+			doc: "A file with the URL, in place of the option url."},
 		{path: prefix + "every", min: 1, max: year, at: detached(defaultListInterval),
 			doc: "The time between two downloads."},
 		{path: prefix + "min_entries", min: 1, max: 1e9, at: detached(0),
@@ -69,7 +69,7 @@ func declare(fields []field) []Declaration {
 	all := make([]Declaration, len(fields))
 	for i := range fields {
 		f := &fields[i]
-		d := Declaration{Path: f.path, Doc: strings.ReplaceAll(f.doc, "\n", " "), field: f}
+		d := Declaration{Path: f.path, Doc: f.doc, field: f}
 		if f.check != nil {
 			refusal, _ := errors.AsType[choiceError](f.check("")) // no choice is empty
 			d.Choices = refusal.choices

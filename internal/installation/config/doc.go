@@ -8,6 +8,10 @@
 // order in which Wazuh would find them, so the first error is the one that its daemon
 // would log.
 //
+// Each setting is one field in a table, such as settingFields. The field has the setting's range and its
+// only description. A new testudo.yaml, "testudo config", the API, the forms and the tables of the
+// reference are all made from it.
+//
 // Wazuh options that don't apply to Testudo are ignored. In cluster.json and
 // testudo.yaml an unknown key is an error, because it is most likely a misspelling.
 package config

@@ -12,9 +12,11 @@ import (
 
 const settingsPage = "docs/reference/settings.md"
 
-// TestDocs_NameEverySetting checks that the settings reference mentions every setting that
-// a node reads.
-func TestDocs_NameEverySetting(t *testing.T) {
+// This file checks the tables of Wazuh's options in ossec.conf, which are written by hand.
+// docstables_test.go generates the others.
+
+// TestDocs_NameEveryOption checks that the settings reference mentions every option that a node reads.
+func TestDocs_NameEveryOption(t *testing.T) {
 	named := map[string]bool{}
 	text, err := os.ReadFile("../../../" + settingsPage)
 	if err != nil {
@@ -25,9 +27,7 @@ func TestDocs_NameEverySetting(t *testing.T) {
 			named[word] = true
 		}
 	}
-	fields := slices.Concat(
-		intervalFields(), settingFields(), agentFields(), databaseFields(), authFields(), keyRequestFields(), analysisFields(), responseFields(),
-		optionFields(), authOptionFields(), remoteOptionFields(), analysisOptionFields(), dailyOptionFields(), monitorOptionFields())
+	fields := slices.Concat(agentFields(), databaseFields(), authFields(), keyRequestFields(), analysisFields(), responseFields())
 	for i := range fields {
 		path := fields[i].path
 		if name := path[strings.LastIndexByte(path, '.')+1:]; !named[name] {
@@ -37,8 +37,7 @@ func TestDocs_NameEverySetting(t *testing.T) {
 }
 
 // TestDocs_Defaults checks the defaults in the settings reference against those that "node
-// -t -v" shows. Every key of testudo.yaml and every interval must have a documented
-// default.
+// -t -v" shows.
 func TestDocs_Defaults(t *testing.T) {
 	text, err := os.ReadFile("../../../" + settingsPage)
 	if err != nil {
@@ -54,31 +53,20 @@ func TestDocs_Defaults(t *testing.T) {
 			t.Errorf("%s: the default of %s is %s, not %s", settingsPage, s.Path, s.Value, got)
 		}
 	}
-	for _, f := range slices.Concat(settingFields(), intervalFields()) {
-		if _, ok := documented[f.path]; !ok {
-			t.Errorf("%s has no default for %s", settingsPage, f.path)
-		}
-	}
 }
 
 // documentedDefaults returns the defaults in a Markdown page, keyed by setting path. It
-// reads each table whose second column is "Default". If the first heading names a section,
-// such as `<auth>`, that name prefixes every path. A row may list several settings, with
+// reads each table whose first column is like "Option of `<auth>`", and whose second is
+// "Default". The section's name prefixes every path. A row may list several settings, with
 // one shared default or one default each. Text after a semicolon is ignored.
 func documentedDefaults(page string) map[string]string {
 	defaults := map[string]string{}
-	for _, table := range regexp.MustCompile(`(?m)^\|([^|]*)\| Default \|.*\n((?:\|.*\n)+)`).FindAllStringSubmatch(page, -1) {
-		prefix := ""
-		if _, section, ok := strings.Cut(table[1], "`"); ok {
-			prefix = strings.Trim(section, "`<> ") + "."
-		}
+	for _, table := range regexp.MustCompile(`(?m)^\| Option of .<(\w+)>. \| Default \|.*\n((?:\|.*\n)+)`).FindAllStringSubmatch(page, -1) {
+		prefix := table[1] + "."
 		for row := range strings.Lines(table[2]) {
 			cells := strings.Split(row, "|")
 			list, _, _ := strings.Cut(cells[2], ";")
 			values := strings.Split(list, ",")
-			if strings.HasPrefix(list, " `[") { // one default that is a list
-				values = []string{list}
-			}
 			for i, name := range strings.Split(cells[1], ",") {
 				defaults[prefix+strings.Trim(name, "` ")] = strings.TrimSpace(values[min(i, len(values)-1)])
 			}

@@ -35,6 +35,7 @@ func execdFields() []field {
 	return []field{{
 		path: "execd.time_limit", min: 1, max: day, at: func(c *Config) any { return &c.Testudo.Execd.TimeLimit },
 		doc: "How long the program of an active response may run on this machine before it is killed.",
+		see: "docs/reference/active-response.md#commands-on-the-node",
 	}}
 }
 

@@ -15,10 +15,17 @@ import (
 // values.
 type field struct {
 	path     string                  // the setting's keys joined by dots, such as "limits.uploads"
-	doc      string                  // comment for the generated testudo.yaml
+	doc      string                  // the one description, in plain text: for testudo.yaml, "config get", forms and the reference
+	see      string                  // optional: the page of the manual or the reference to which its row links
 	at       func(c *Config) any     // returns a pointer to the value in c
 	min, max float64                 // valid range of a numeric value, in seconds, bytes or a plain count
 	check    func(text string) error // validates a string
+}
+
+// described returns the field with a description.
+func (f field) described(doc string) field {
+	f.doc = doc
+	return f
 }
 
 // Durations in seconds, the unit of field.min and field.max.

@@ -72,7 +72,8 @@ func indexerFields() []field {
 		return field{path: "indexer." + name, doc: doc, check: check, at: func(c *Config) any { return at(&c.Indexer) }}
 	}
 	return []field{
-		setting("hosts", "The nodes of an OpenSearch cluster, such as [https://idx1:9200]. The default is the hosts\nof <indexer> in ossec.conf.",
+		setting("hosts", "The nodes of one OpenSearch cluster, such as [https://idx1:9200]. They are used in turn. "+
+			"The default is the hosts of <indexer> in ossec.conf.",
 			checkIndexerHost, func(i *Indexer) any { return &i.Client.Hosts }),
 		setting("alerts", "Send alerts to the indexer. Stop Filebeat first, or each alert arrives twice.",
 			nil, func(i *Indexer) any { return &i.Alerts }),
@@ -82,10 +83,10 @@ func indexerFields() []field {
 		setting("username", "The user at the indexer. The default is $INDEXER_USERNAME.", anyText, func(i *Indexer) any { return &i.Client.Username }),
 		setting("password_file", "A file whose first line is the user's password. Without it, $INDEXER_PASSWORD is used.",
 			anyText, func(i *Indexer) any { return &i.Client.PasswordFile }),
-		setting("ca_files", "Certificates of the authorities that sign the indexer's. The default is those of\n<indexer>, or else the system's.",
+		setting("ca_files", "PEM files with the certificate authorities of the indexer. The default is those of <indexer>, or else the system's.",
 			anyText, func(i *Indexer) any { return &i.Client.TLS.CAFiles }),
 		setting("certificate", "A client certificate. The default is that of <indexer>.", anyText, func(i *Indexer) any { return &i.Client.TLS.Certificate }),
-		setting("key", "The key of the client certificate.", anyText, func(i *Indexer) any { return &i.Client.TLS.Key }),
+		setting("key", "The key of the client certificate. The default is that of <indexer>.", anyText, func(i *Indexer) any { return &i.Client.TLS.Key }),
 		setting("period", "The time that one index covers: day, week or month.", oneOf("day", "week", "month"), func(i *Indexer) any { return &i.Period }),
 		setting("suffix_from", "Give agents their own indices by \"group\", or by a label, as in \"label:customer\".",
 			checkSuffixFrom, func(i *Indexer) any { return &i.SuffixFrom }),

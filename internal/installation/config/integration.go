@@ -189,7 +189,7 @@ func (r *destinationReader) fileInstead(name string) string {
 }
 
 // PageURL returns the address of the web UI for links in notifications, without a
-// final slash. It returns "" if no setting gives it and the node serves no page.
+// final slash. It returns "" if no setting gives it and the node serves no web UI.
 func (c *Config) PageURL() string {
 	if set := c.Testudo.Notifications.PageURL; set != "" || !c.ServesAPI() {
 		return strings.TrimRight(set, "/")

@@ -142,9 +142,12 @@ func defaultNotifications() Notifications {
 // mailOptionFields returns the internal options maild.*.
 func mailOptionFields() []field {
 	return []field{
-		{path: "maild.strict_checking", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.StrictChecking }},
-		{path: "maild.grouping", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.Grouping }},
-		{path: "maild.full_subject", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.FullSubject }},
+		{path: "maild.strict_checking", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.StrictChecking },
+			doc: "With 0, any reply to a mail's text counts as success, except 4xx and 5xx."},
+		{path: "maild.grouping", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.Grouping },
+			doc: "Put several alerts into one mail; 0 sends one mail for each alert."},
+		{path: "maild.full_subject", max: 1, at: func(c *Config) any { return &c.Notifications.Mail.FullSubject },
+			doc: "Add the rule's description to the subject."},
 	}
 }
 
@@ -153,10 +156,12 @@ func mailOptionFields() []field {
 func notificationFields() []field {
 	return []field{{
 		path: "notifications.max_age", min: 1, max: year, at: func(c *Config) any { return &c.Testudo.Notifications.MaxAge },
-		doc: "How far a mail address, integration or syslog server may fall behind. Older alerts\nare skipped and counted.",
+		doc: "How far a mail address, integration or syslog server may fall behind. Older alerts are skipped and counted.",
+		see: "docs/notifications.md#keep-or-drop-a-backlog",
 	}, {
 		path: "notifications.page_url", check: checkPageURL, at: func(c *Config) any { return &c.Testudo.Notifications.PageURL },
-		doc: "The address of the operators' page, for the links in messages. Empty means this\nnode's API under the machine's host name.",
+		doc: "The address of the web UI, for the links in messages. Empty means this node's API under the machine's host name.",
+		see: "docs/reference/notifications.md#built-in-messages",
 	}}
 }
 

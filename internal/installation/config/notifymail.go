@@ -34,21 +34,27 @@ func mailFields() []field {
 	checkTLS := oneOf(Auto, MailStartTLS, MailImplicitTLS, MailOpportunisticTLS)
 	return []field{
 		{path: "mail.tls", check: checkTLS, at: func(c *Config) any { return &c.Testudo.Mail.TLS },
-			doc: "Encryption towards <smtp_server>. auto requires verified TLS, except on this machine;\nstarttls and implicit always do. opportunistic, the default, verifies nothing."},
+			doc: "Encryption towards the mail server. With auto, verified TLS is required unless the server is on this machine; " +
+				"starttls and implicit always require it. With opportunistic, only a login, mail.ca_file or port 465 turns verification on. " +
+				"'testudo init' writes auto.",
+			see: "docs/reference/notifications.md#encryption-and-login"},
 		{path: "mail.ca_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.CAFile },
-			doc: "The CA certificate that signed the mail server's; \"\" uses the system's."},
+			doc: "A PEM file with the certificate authority of the mail server, or with the server's own certificate; " +
+				"\"\" uses the system's authorities."},
 		{path: "mail.username", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.Username },
-			doc: "Log in to the mail server as this user."},
+			doc: "Log in to the mail server as this user.",
+			see: "docs/notifications.md#log-in-to-a-mail-provider"},
 		{path: "mail.password_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.PasswordFile },
-			doc: "The file with that user's password; \"\" uses the variable " + MailPasswordVariable + "."},
+			doc: "A file whose first line is the password of mail.username; \"\" uses $" + MailPasswordVariable + "."},
 		{path: "mail.oauth_token_url", check: checkTokenURL, at: func(c *Config) any { return &c.Testudo.Mail.OAuthTokenURL },
-			doc: "Log in with XOAUTH2, with tokens from this URL. The password is then the client secret."},
+			doc: "Log in with XOAUTH2, with tokens from this HTTPS URL. The password is then the client secret.",
+			see: "docs/notifications.md#log-in-to-microsoft-365-or-gmail-with-oauth"},
 		{path: "mail.oauth_client_id", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthClientID },
 			doc: "The id of the application that is registered with the provider."},
 		{path: "mail.oauth_scope", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthScope },
-			doc: "The scope to ask for, such as https://outlook.office365.com/.default."},
+			doc: "The scopes to ask for, separated by spaces, such as https://outlook.office365.com/.default."},
 		{path: "mail.oauth_refresh_token_file", check: anyText, at: func(c *Config) any { return &c.Testudo.Mail.OAuthRefreshTokenFile },
-			doc: "The file with the user's refresh token, as for Gmail; \"\" logs in as the application."},
+			doc: "A file whose first line is the user's refresh token, as for Gmail; \"\" logs in as the application."},
 	}
 }
 
@@ -205,7 +211,7 @@ func (d *daemonReader) mailRule(section *ossecxml.Element) {
 	if rule.AgentGroups != nil && d.config.Notifications.Mail.FromText {
 		r.reject(AgentGroupOption, needsJSON+", and remove <email_log_source>")
 	}
-	r.choice("format", "full", "default", "sms")
+	r.choice("format", "full", "default", "sms") // only validates; MailFormatOf reads the option
 	rule.Format = MailFormatOf(section)
 	if rule.To == nil {
 		r.reject("email_to", "there is no recipient")

@@ -37,7 +37,8 @@ func ConfDeclarations() []ConfDeclaration {
 			doc: "Let agents enrol over the network. With false, only commands and the API add agents."}},
 
 		{"remote.allowed-ips", field{path: "syslog.networks", at: func(c *Config) any { return &c.Remote.Allowed },
-			doc: "The devices that may send syslog. Setting this opens the port on every node."}},
+			doc: "The devices that may send syslog. Setting this opens the port on every node; " +
+				"unsetting it closes the port, and forgets its number and protocols."}},
 		{"remote.protocol", field{path: "syslog.protocol", check: oneOf("udp", "tcp", "tls"), at: detached([]string{"udp", "tcp"}),
 			doc: "How devices send syslog. TLS uses port 6514, with the certificate of enrolment."}},
 		{"remote.port", field{path: "syslog.port", min: 1, max: highestPort, at: detached(NewSyslogPort()),

@@ -44,7 +44,7 @@ func Reference(set map[string]string) string {
 		if hasHeading {
 			name, indent = f.path[len(section)+1:], "  "
 		}
-		for line := range strings.SplitSeq(f.doc, "\n") {
+		for _, line := range wrapComment(f.doc) {
 			fmt.Fprintf(&b, "%s# %s\n", indent, line)
 		}
 		if value, ok := set[f.path]; ok {
@@ -56,4 +56,18 @@ func Reference(set map[string]string) string {
 	b.WriteString(listsReference)
 	b.WriteString(mastersReference(set[MastersSetting]))
 	return b.String()
+}
+
+// wrapComment breaks a text into lines at spaces. Only a single word makes a line longer than the limit.
+func wrapComment(text string) (lines []string) {
+	const width = 86
+	for word := range strings.FieldsSeq(text) {
+		last := len(lines) - 1
+		if last >= 0 && len(lines[last])+len(" ")+len(word) <= width {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
 }

@@ -124,24 +124,39 @@ func remoteOptionFields() []field {
 		return field{path: "remoted." + name, min: low, max: high, at: func(c *Config) any { return at(&c.Remote.Options) }}
 	}
 	return []field{
-		option("verify_msg_id", 0, 1, func(o *RemoteOptions) any { return &o.VerifyCounters }),
+		option("verify_msg_id", 0, 1, func(o *RemoteOptions) any { return &o.VerifyCounters }).
+			described("Refuse an agent's message whose counter isn't new."),
 		option("pass_empty_keyfile", 0, 1, func(o *RemoteOptions) any { return &o.EmptyKeyFile }),
 		option("keyupdate_interval", 1, 3600, func(o *RemoteOptions) any { return &o.KeyUpdate }),
-		option("state_interval", 0, 86400, func(o *RemoteOptions) any { return &o.StateInterval }),
-		option("guess_agent_group", 0, 1, func(o *RemoteOptions) any { return &o.GuessGroup }),
-		option("request_pool", 1, 4096, func(o *RemoteOptions) any { return &o.Requests }),
-		option("request_timeout", 1, 600, func(o *RemoteOptions) any { return &o.RequestTime }),
-		option("response_timeout", 1, 3600, func(o *RemoteOptions) any { return &o.ResponseTime }),
-		option("request_rto_sec", 0, 60, func(o *RemoteOptions) any { return &o.RepeatAfter }),
-		option("request_rto_msec", 0, 999, func(o *RemoteOptions) any { return &o.RepeatAfterMS }),
-		option("max_attempts", 1, 16, func(o *RemoteOptions) any { return &o.Attempts }),
-		option("send_buffer_size", 65536, 1048576, func(o *RemoteOptions) any { return &o.SendBuffer }),
+		option("state_interval", 0, 86400, func(o *RemoteOptions) any { return &o.StateInterval }).
+			described("Seconds between updates of var/run/wazuh-remoted.state; 0 writes no file."),
+		option("guess_agent_group", 0, 1, func(o *RemoteOptions) any { return &o.GuessGroup }).
+			described("Give an agent without a group the group whose files it has."),
+		option("request_pool", 1, 4096, func(o *RemoteOptions) any { return &o.Requests }).
+			described("Maximum number of open requests to agents."),
+		option("request_timeout", 1, 600, func(o *RemoteOptions) any { return &o.RequestTime }).
+			described("Seconds that a request to an agent waits for a free slot in remoted.request_pool."),
+		option("response_timeout", 1, 3600, func(o *RemoteOptions) any { return &o.ResponseTime }).
+			described("Seconds to wait for an agent's answer."),
+		option("request_rto_sec", 0, 60, func(o *RemoteOptions) any { return &o.RepeatAfter }).
+			described("Seconds until a request is repeated over UDP."),
+		option("request_rto_msec", 0, 999, func(o *RemoteOptions) any { return &o.RepeatAfterMS }).
+			described("Milliseconds that are added to remoted.request_rto_sec."),
+		option("max_attempts", 1, 16, func(o *RemoteOptions) any { return &o.Attempts }).
+			described("Maximum number of attempts of a request over UDP."),
+		option("send_buffer_size", 65536, 1048576, func(o *RemoteOptions) any { return &o.SendBuffer }).
+			described("Bytes that may wait for an agent that doesn't read."),
 		option("rlimit_nofile", 1024, 1048576, func(o *RemoteOptions) any { return &o.Files }),
-		option("tcp_keepidle", 1, 7200, func(o *RemoteOptions) any { return &o.KeepAliveIdle }),
-		option("tcp_keepintvl", 1, 100, func(o *RemoteOptions) any { return &o.KeepAliveEvery }),
-		option("tcp_keepcnt", 1, 50, func(o *RemoteOptions) any { return &o.KeepAliveProbes }),
+		option("tcp_keepidle", 1, 7200, func(o *RemoteOptions) any { return &o.KeepAliveIdle }).
+			described("Idle seconds before the first TCP keep-alive."),
+		option("tcp_keepintvl", 1, 100, func(o *RemoteOptions) any { return &o.KeepAliveEvery }).
+			described("Seconds between TCP keep-alives."),
+		option("tcp_keepcnt", 1, 50, func(o *RemoteOptions) any { return &o.KeepAliveProbes }).
+			described("Number of unanswered TCP keep-alives that end a connection."),
 
-		option("recv_counter_flush", 10, 999999, func(o *RemoteOptions) any { return &o.CounterFlush }),
+		option("recv_counter_flush", 10, 999999, func(o *RemoteOptions) any { return &o.CounterFlush }).
+			described("Number of messages after which an agent's counter is saved. " +
+				"Without remoted.verify_msg_id, the node saves at most one counter a second."),
 		option("comp_average_printout", 10, 999999, func(o *RemoteOptions) any { return &o.AveragePrintout }),
 		option("disk_storage", 0, 1, func(o *RemoteOptions) any { return &o.DiskStorage }),
 		option("recv_timeout", 1, 60, func(o *RemoteOptions) any { return &o.ReceiveTimeout }),
@@ -157,8 +172,10 @@ func remoteOptionFields() []field {
 
 func monitorOptionFields() []field {
 	return []field{
-		{path: "monitord.monitor_agents", max: 1, at: func(c *Config) any { return &c.Monitor.Report }},
-		{path: "monitord.delete_old_agents", max: 9600, at: func(c *Config) any { return &c.Monitor.DeleteOld }},
+		{path: "monitord.monitor_agents", max: 1, at: func(c *Config) any { return &c.Monitor.Report },
+			doc: "Send events about disconnected agents. 0 also turns monitord.delete_old_agents off."},
+		{path: "monitord.delete_old_agents", max: 9600, at: func(c *Config) any { return &c.Monitor.DeleteOld },
+			doc: "Minutes after which disconnected agents are removed; 0 is never."},
 	}
 }
 

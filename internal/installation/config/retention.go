@@ -163,17 +163,20 @@ func (c *Config) RetentionLimits() []Limit {
 func retentionFields() []field {
 	return []field{
 		{path: AlertDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.AlertDays },
-			doc: "Past days whose files in logs/alerts are kept. Older ones are deleted; 0 keeps all."},
+			doc: "How many past days of alerts are kept, in logs/alerts. Older files are deleted; 0 keeps all.",
+			see: "docs/disk.md#set-a-retention"},
 		{path: ArchiveDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.ArchiveDays },
-			doc: "Past days whose archived events are kept, in logs/archives. 0 keeps all."},
+			doc: "How many past days of archived events are kept, in logs/archives; 0 keeps all."},
 		{path: FirewallDaysSetting, max: MaxRetentionDays, at: func(c *Config) any { return &c.Testudo.Retention.FirewallDays },
-			doc: "Past days whose files in logs/firewall are kept. 0 keeps all."},
+			doc: "How many past days of firewall logs are kept, in logs/firewall; 0 keeps all."},
 		{path: MaxSizeSetting, at: func(c *Config) any { return (*string)(&c.Testudo.Retention.MaxSize) },
 			check: func(text string) error { return SizeLimit(text).Check() },
-			doc:   "Space that alerts, archives and firewall logs may take on a node: a size such as 50GiB, or a share of the\ndisk such as 70%. The oldest files are deleted first; empty is no limit."},
+			doc: "Space that alerts, archives and firewall logs may take on a node: a size such as 50GiB, or a share of the disk such as 70%. " +
+				"The oldest files are deleted first; empty is no limit.",
+			see: "docs/reference/disk.md#the-limit-of-size"},
 		{path: ArchiveSizeSetting, at: func(c *Config) any { return (*string)(&c.Testudo.Retention.ArchiveSize) },
 			check: func(text string) error { return SizeLimit(text).Check() },
-			doc:   "Space that logs/archives alone may take on a node, so that archives don't displace\nalerts: a size such as 20GiB, or a share of the disk such as 30%. Empty is no limit."},
+			doc:   "Space that logs/archives alone may take on a node, so that archives don't displace alerts: a size such as 20GiB, or a share of the disk such as 30%. Empty is no limit."},
 	}
 }
 

@@ -46,28 +46,28 @@ type serviceRow struct {
 	// The other fields are optional.
 	isMain          bool   // the setting is Embedded (the default) or External, never Auto
 	network, socket string // the daemon's socket, which reveals a daemon that has no pid file
-	doc             string // replaces the standard comment in the generated testudo.yaml
+	doc             string // replaces the standard description of the setting
 }
 
 var serviceTable = [serviceCount]serviceRow{
 	AgentDBService: {
 		key: "agentdb", daemon: databaseDaemon, work: "The agent database", isMain: true, network: "unix", socket: layout.DatabaseSocket,
-		doc: "The agent database: \"embedded\" (this node) or \"external\" (the installation's wazuh-db,\n" +
+		doc: "The agent database: \"embedded\" (this node) or \"external\" (the installation's wazuh-db, " +
 			"which must run). If the node is started as wazuh-clusterd, the default is external.",
 	},
 	EnrolmentService: {
 		key: "enrolment", daemon: enrolmentDaemon, work: "Enrolment", isMain: true, network: "unix", socket: layout.EnrolSocket,
-		doc: "Agent enrolment: \"embedded\" (this node, if ossec.conf has an enabled section <auth>)\n" +
-			"or \"external\" (the installation's wazuh-authd). If the node is started as\nwazuh-clusterd, the default is external.",
+		doc: "Agent enrolment: \"embedded\" (this node, if ossec.conf has an enabled section <auth>) " +
+			"or \"external\" (the installation's wazuh-authd). If the node is started as wazuh-clusterd, the default is external.",
 	},
 	ListenerService: {
 		key: "listener", daemon: listenerDaemon, work: "Connections of agents", isMain: true, network: "unix", socket: layout.ListenerSocket,
-		doc: "The agents' port: \"embedded\" (this node, if ossec.conf has a section <remote>) or\n" +
-			"\"external\" (the installation's wazuh-remoted). If the node is started as\nwazuh-clusterd, the default is external.",
+		doc: "The agents' port: \"embedded\" (this node, if ossec.conf has a section <remote>) or " +
+			"\"external\" (the installation's wazuh-remoted). If the node is started as wazuh-clusterd, the default is external.",
 	},
 	AnalysisService: {
 		key: "analysis", daemon: analysisDaemon, work: "The analysis of events", isMain: true, network: "unixgram", socket: layout.EventSocket,
-		doc: "Event analysis and alerts: \"embedded\" (this node) or \"external\" (the installation's\n" +
+		doc: "Event analysis and alerts: \"embedded\" (this node) or \"external\" (the installation's " +
 			"wazuh-analysisd). If the node is started as wazuh-clusterd, the default is external.",
 	},
 	ExecService:         {key: "execd", daemon: "wazuh-execd", work: "Active responses on this machine", network: "unixgram", socket: layout.ExecSocket},
@@ -76,7 +76,7 @@ var serviceTable = [serviceCount]serviceRow{
 	SyslogOutputService: {key: "syslog_output", daemon: "wazuh-csyslogd", work: "Alerts to syslog servers"},
 	MonitorService:      {key: "monitor", daemon: "wazuh-monitord", work: "The daily work on old logs"},
 	AgentlessService:    {key: "agentless", daemon: "wazuh-agentlessd", work: "Checks of devices without an agent"},
-	APIService:          {key: "api", daemon: "wazuh-apid", work: "The HTTP API and the page"},
+	APIService:          {key: "api", daemon: "wazuh-apid", work: "The HTTP API and the web UI"},
 	UpgradeService:      {key: "upgrades", daemon: modulesDaemon, work: "Upgrades of agents"},
 	LocalLogService:     {key: "local_logs", daemon: "wazuh-logcollector", work: "The logs of this machine"},
 }
@@ -193,17 +193,18 @@ func serviceFields() []field {
 	fields := make([]field, 0, serviceCount)
 	for s := range serviceCount {
 		f := field{path: s.Setting(), check: oneOf(Auto, Embedded, External), at: func(c *Config) any { return &c.Testudo.Services.Choice[s] }}
-		f.doc = cmp.Or(serviceTable[s].doc, fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\"\n"+
+		f.doc = cmp.Or(serviceTable[s].doc, fmt.Sprintf("%s: \"embedded\", \"external\" (%s) or \"auto\" "+
 			"(external if that daemon runs, or wazuh-control is going to start it).", serviceTable[s].work, s.Daemon()))
 		if s.IsMain() {
 			f.check = oneOf(Embedded, External)
 		}
 		fields = append(fields, f)
 	}
-	fields[APIService].doc += "\nWith \"auto\", the API also needs the file " + APIConfPath + "."
+	fields[APIService].doc += " With \"auto\", the API also needs the file " + APIConfPath + "."
 	return slices.Insert(fields, len(MainServices()), field{
 		path: "services.socket_taken", check: oneOf(Reclaim, StepAside), at: func(c *Config) any { return &c.Testudo.Services.SocketTaken },
-		doc: "What the node does when another process takes the socket of an embedded service:\n" +
-			"\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the\nnode restarts).",
+		doc: "What the node does when another process takes the socket of an embedded service: " +
+			"\"reclaim\" (take it back) or \"step_aside\" (leave the service to that process until the node restarts).",
+		see: "docs/reference/wazuh.md#another-process-takes-a-socket",
 	})
 }

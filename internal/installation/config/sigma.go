@@ -35,18 +35,20 @@ func defaultSigmaSource() SigmaSource {
 func sigmaFields() []field {
 	return []field{
 		{path: "sigma.url", at: func(c *Config) any { return &c.Sigma.URL },
-			doc: "The master keeps the Sigma rules of this ZIP or tar archive current. SigmaHQ's are at\n" +
-				"https://github.com/SigmaHQ/sigma/releases/latest/download/sigma_all_rules.zip"},
+			doc: "A ZIP or tar archive of Sigma rules that the master keeps current. The URL may have USER:PASSWORD@; " +
+				"messages show only its server. " +
+				"SigmaHQ's rules are at https://github.com/SigmaHQ/sigma/releases/latest/download/sigma_all_rules.zip"},
 		{path: "sigma.url_file", check: checkURLFile, at: func(c *Config) any { return &c.Sigma.URLFile },
-			doc: "A file with that URL, such as etc/sigma.url, in place of url."},
+			doc: "A file with the URL, such as etc/sigma.url, in place of sigma.url. The master reads it for each check."},
 		{path: "sigma.every", min: 1, max: year, at: func(c *Config) any { return &c.Sigma.Every },
 			doc: "The time between two checks for a new release."},
 		{path: "sigma.level", check: oneOf("informational", "low", "medium", "high", "critical"), at: func(c *Config) any { return &c.Sigma.Level },
-			doc: "Only rules of this level and above. With medium, expect to silence false positives."},
+			doc: "Take only rules of this level and above. With medium, expect to silence false positives. " +
+				"SigmaHQ's packages have no rules below medium."},
 		{path: "sigma.status", check: oneOf("stable", "test", "experimental"), at: func(c *Config) any { return &c.Sigma.Status },
-			doc: "Only rules with one of these statuses: stable, test, experimental. [] means any."},
+			doc: "Take only rules with one of these statuses: stable, test, experimental. [] takes all rules, also those without a status."},
 		{path: "sigma.name", check: CheckImportName, at: func(c *Config) any { return &c.Sigma.Name },
-			doc: "The rules go to " + layout.SigmaDir + "/NAME. The name of an earlier import takes that over."},
+			doc: "The rules go to " + layout.SigmaDir + "/NAME. If an earlier import has this name, the master takes it over."},
 		{path: "sigma.min_rules", max: 1e6, at: func(c *Config) any { return &c.Sigma.MinRules },
 			doc: "Refuse a release of which fewer rules load. 0 means half as many as are in use."},
 	}

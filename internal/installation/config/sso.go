@@ -38,19 +38,24 @@ func defaultSSO() SSO {
 func ssoFields() []field {
 	return []field{
 		{path: "sso.issuer", check: checkIssuer, at: func(c *Config) any { return &c.SSO.Issuer },
-			doc: "Single sign-on: the URL of an OpenID Connect provider, such as\nhttps://id.example.org/realms/staff. 'testudo users claims' gives its people roles."},
+			doc: "The URL of an OpenID Connect provider, exactly as the provider states it, such as https://id.example.org/realms/staff. " +
+				"It needs HTTPS, except on this machine. 'testudo users claims' gives its people roles."},
 		{path: "sso.client_id", check: anyText, at: func(c *Config) any { return &c.SSO.ClientID },
 			doc: "The id of the application that is registered with the provider."},
 		{path: "sso.client_secret_file", check: anyText, at: func(c *Config) any { return &c.SSO.SecretFile },
-			doc: "The file with that application's secret, such as etc/sso.secret. Joined workers don't get it."},
+			doc: "A file whose first line is the application's secret, such as etc/sso.secret. " +
+				"Of the nodes that have joined, only standbys get it."},
 		{path: "sso.page_url", check: checkOrigin, at: func(c *Config) any { return &c.SSO.PageURL },
-			doc: "The address at which people open the page, such as https://testudo.example.org:55000.\nRegister it with the provider, followed by " + SSOReturnPath + "."},
+			doc: "The address at which people open the web UI, without a path, such as https://testudo.example.org:55000. " +
+				"Register it with the provider, followed by " + SSOReturnPath + "."},
 		{path: "sso.ca_file", check: anyText, at: func(c *Config) any { return &c.SSO.CAFile },
-			doc: "The CA certificate that signed the provider's; \"\" uses the system's."},
+			doc: "A PEM file with the certificate authority of the provider; \"\" uses the system's authorities."},
 		{path: "sso.scopes", check: checkScope, at: func(c *Config) any { return &c.SSO.Scopes },
-			doc: "The scopes to ask for besides openid. [] means profile, email and groups, as far as\nthe provider offers them."},
+			doc: "The scopes to ask for besides openid. [] means profile, email and groups, as far as the provider offers them. " +
+				"If it refuses groups, the login goes on without that scope."},
 		{path: "sso.name_claim", check: anyText, at: func(c *Config) any { return &c.SSO.NameClaim },
-			doc: "The claim that names a person at the first login. If it is missing, email or sub does."},
+			doc: "The claim that names a person at the first login. If it is missing, the claim email or sub is used.",
+			see: "docs/reference/sso.md#names"},
 		{path: "sso.userinfo", at: func(c *Config) any { return &c.SSO.UserInfo },
 			doc: "Also ask the provider's UserInfo endpoint for claims."},
 		{path: "sso.session_time", min: 60, max: 30 * day, at: func(c *Config) any { return &c.SSO.SessionTime },
@@ -113,6 +118,6 @@ func (c *Config) finishSSO() []Problem {
 	}
 	require(s.ClientID, "sso.client_id, the id of the application at the provider")
 	require(s.SecretFile, "sso.client_secret_file, a file with the application's secret, which setting sso.client_secret writes")
-	require(s.PageURL, "sso.page_url, the address at which people open the page")
+	require(s.PageURL, "sso.page_url, the address at which people open the web UI")
 	return r.problems
 }

@@ -93,7 +93,7 @@ func backupFields() []field {
 	store := func(c *Config) *storeconfig.Config { return &c.DailyBackup.Store }
 	return append(storeFields("backup", "Where the master stores a daily backup", store),
 		field{path: "backup.time", check: checkTimeOfDay, at: func(c *Config) any { return &c.DailyBackup.Time },
-			doc: "The master's local time for the backup. A missed one is made up for."},
+			doc: "The master's local time for the backup. A missed backup is made up for."},
 		field{path: "backup.alerts", at: func(c *Config) any { return &c.DailyBackup.Alerts },
 			doc: "Include the master's alerts, archives and logs."})
 }
@@ -104,16 +104,20 @@ func storeFields(section, purpose string, store func(*Config) *storeconfig.Confi
 		{path: section + ".url", check: emptyOr(storeconfig.Parse), at: func(c *Config) any { return &store(c).URL },
 			doc: purpose + ": s3://BUCKET/PREFIX or file:///DIRECTORY."},
 		{path: section + ".endpoint", check: emptyOr(storeconfig.ParseEndpoint), at: func(c *Config) any { return &store(c).Endpoint },
-			doc: "The S3 server, such as https://s3.example.org. The default is AWS."},
+			doc: "The S3 server, such as https://s3.example.org. The default is $AWS_ENDPOINT_URL_S3, $AWS_ENDPOINT_URL, or else AWS."},
 		{path: section + ".region", check: storeconfig.CheckRegion, at: func(c *Config) any { return &store(c).Region },
-			doc: "The bucket's region, if neither AWS_REGION nor the server tells it."},
+			doc: "The bucket's region. It is needed only if neither $AWS_REGION nor the server tells it."},
 		{path: section + ".addressing", at: func(c *Config) any { return &store(c).Addressing },
 			check: oneOf(storeconfig.AutoAddressing, storeconfig.PathAddressing, storeconfig.VirtualAddressing),
-			doc:   "Where requests name the bucket: in the path, or with virtual in the host's name. auto\nknows which clouds want the latter."},
+			doc: "Where requests name the bucket: path puts it into the URL's path, and virtual into the host name. " +
+				"With auto, the node chooses by the server.",
+			see: "docs/reference/stores.md#requests"},
 		{path: section + ".credentials_file", check: anyText, at: func(c *Config) any { return &store(c).CredentialsFile },
-			doc: "A file with the lines AWS_ACCESS_KEY_ID=ID and AWS_SECRET_ACCESS_KEY=SECRET. It isn't\nsent to other nodes. Without it, the keys come from the environment."},
+			doc: "A file with the lines AWS_ACCESS_KEY_ID=ID and AWS_SECRET_ACCESS_KEY=SECRET. " +
+				"Each node needs its own copy, unless the file is in etc/secrets. Without it, the keys come from the environment.",
+			see: "docs/reference/stores.md#keys"},
 		{path: section + ".ca_file", check: anyText, at: func(c *Config) any { return &store(c).CAFile },
-			doc: "The certificate of the authority that signs the server's. The default is the system's."},
+			doc: "A PEM file with the certificate authority of the server; \"\" uses the system's authorities."},
 		{path: section + ".cloud_role", at: func(c *Config) any { return &store(c).CloudRole },
 			doc: "Use the AWS role of the machine or pod instead of keys."},
 	}

@@ -74,7 +74,8 @@ func (r *destinationReader) syslogTransport(out *SyslogOutput) {
 	case "tls":
 		headers, framings = []string{"rfc5424", "rfc3164"}, []string{"octet-counting", "line"}
 	}
-	out.Port, out.MaxSize = r.number("port", DefaultSyslogPort(out.Protocol), 1, 65535), r.number("max_size", size, minSyslogSize, maxSize)
+	out.Port = r.number("port", DefaultSyslogPort(out.Protocol), 1, 65535)
+	out.MaxSize = r.number("max_size", size, minSyslogSize, maxSize)
 	out.Header = r.choice("header", headers...)
 	if out.Protocol != "udp" {
 		out.Framing = r.choice("framing", framings...)

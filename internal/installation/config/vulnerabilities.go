@@ -59,16 +59,17 @@ func vulnerabilityFields() []field {
 	}
 	return []field{
 		{path: ScanSetting, check: oneOf(Auto, "true", "false"), at: func(c *Config) any { return &c.Vulnerabilities.Enabled },
-			doc: "Scan the agents for vulnerabilities: true, false or auto. Auto means true if ossec.conf\n" +
-				"enables Wazuh's scanner; otherwise it scans once a feed has been imported, and downloads\nnothing. The master's choice holds for its workers."},
+			doc: "Scan the agents for vulnerabilities: true, false or auto. If ossec.conf enables Wazuh's scanner, auto means true. " +
+				"Otherwise auto downloads nothing, and scans once a feed has been imported. The master's choice holds for its workers."},
 		{path: "vulnerabilities.download", at: func(c *Config) any { return &c.Vulnerabilities.Download },
-			doc: "Download the feeds that the agents need. Without a network, set it to false, and use\n'testudo vulnerabilities import FILE'."},
+			doc: "Download the feeds that the agents need. Without a network, set it to false, and use 'testudo vulnerabilities import FILE'."},
 		{path: "vulnerabilities.interval", min: 1, max: year, at: func(c *Config) any { return &c.Vulnerabilities.Interval },
 			doc: "How often the master asks for newer feeds."},
 		{path: "vulnerabilities.max_age", min: 1, max: 100 * year, at: func(c *Config) any { return &c.Vulnerabilities.MaxAge },
-			doc: "Warn of a feed whose latest record is older. Microsoft's monthly feed gets 35 days more."},
+			doc: "Warn of a feed whose latest record is older than this. Microsoft's monthly feed gets 35 days more.",
+			see: "docs/reference/feeds.md#conditions"},
 		{path: "vulnerabilities.index", at: func(c *Config) any { return &c.Vulnerabilities.Index },
-			doc: "Keep the findings in the indexer, if indexer.hosts names one. The default follows\n<index-status> in ossec.conf."},
+			doc: "Keep the findings in the indexer, if indexer.hosts names one. The default follows <index-status> in ossec.conf."},
 		mirror("debian", "A mirror of Debian's feed. An empty URL stands for the publisher's.",
 			func(u *FeedURLs) *SecretURL { return &u.Debian }),
 		mirror("ubuntu", "A mirror of Ubuntu's feed.",

@@ -5,7 +5,11 @@
 // A Clock compares the wall clock with the monotonic one. A step of the wall clock, and the time
 // between two runs, are both jumps: nothing has measured them. A jump is on probation until the node
 // has run for as long as the jump, or for MaxProbation. A jump in the other direction cancels it.
-// The Clock also remembers its jumps, to tell which stored times are wrong (spells.go).
+// A jump of less than a minute counts at once. The Clock also remembers its jumps, to tell which stored
+// times are wrong (spells.go).
+//
+// Some errors can't be known. A clock that is ahead at a start looks like an outage. That it was behind
+// before a start shows only by comparison with other nodes or an earlier run.
 package trustedtime
 
 import (
