@@ -133,7 +133,7 @@ var rows = []Row{
 	{"*/*/" + DiskProbe, LeftOut, ToNode},
 	{UpgradesDir, LeftOut, TreeToNode},
 	{UnpackedLogs, LeftOut, ToNode},
-	{DatabaseDir + "/testudo-rewrite-*", LeftOut, ToNode}, // of package atomicfile, which can't import this one
+	{RewriteJournals, LeftOut, ToNode},
 	{ResponsesDir, LeftOut, Stays},
 	{RootResponsesDir, LeftOut, Stays},
 	{FirewallBlocks, LeftOut, ToNode},
@@ -180,9 +180,8 @@ func Find(name string) (row Row, found bool) {
 	return Row{}, false
 }
 
-// The files of all small tables; see ledger.Declaration.
+// The unreadable files of small tables; see ledger.Declaration.
 const (
-	TableFiles        = DatabaseDir + "/testudo-*.json*"
 	DamagedTableFiles = TableFiles + DamagedInfix + "*"
 	DamagedInfix      = ".damaged-" // between the name of a file that was set aside, and the time
 )
