@@ -7,7 +7,7 @@ import (
 	"testudo/internal/api/access/audit"
 )
 
-// editTitles has the authors whose changes have no record yet. The API and the commands make their own.
+// editTitles has the authors whose changes have no audit record yet. The API and the commands make their own.
 var editTitles = map[string]string{
 	ByEdit:     "Change files on disk",
 	ByOffline:  "Change files on disk, found at start",
@@ -16,7 +16,7 @@ var editTitles = map[string]string{
 	ByExpiry:   "Remove expired silences",
 }
 
-// maxAudited is the number of files that a record names. The history has all.
+// maxAudited is the number of files that an audit record names. The history has all.
 const maxAudited = 100
 
 // audit passes an entry to the audit log, without the files' content.

@@ -2,6 +2,9 @@
 // (docs/settings.md). A Draft edits the texts of ossec.conf and testudo.yaml, and keeps all other bytes.
 // Secrets go into files of their own. The package writes nothing; cluster/exchange/settings checks a
 // Draft's result, and installs it.
+//
+// Keys have no store of their own: the files are the only record, so an editor and a command never
+// disagree. An edit replaces only the bytes of one value.
 package confedit
 
 import (

@@ -1,7 +1,12 @@
 // Package localsettings separates a node's own values from the settings that all nodes share, in the
 // text of ossec.conf, testudo.yaml and api.yaml. Share removes the own values, and Merge puts
-// another node's in their place. Comments and layout stay as they are
-// (docs/internals/settings.md#the-shared-form).
+// another node's in their place. Comments and layout stay as they are, except that Share masks a <key>
+// in a comment.
+//
+// Merge takes the own values out of the node's present file, and inserts each after the line that
+// preceded it there. It then parses the result again: without the own values it must equal the shared
+// form. Otherwise the values go to the start of their section. Repeated sections are paired from the
+// end, because the last one counts. Sections for syslog are paired by protocol and port.
 package localsettings
 
 import (

@@ -16,7 +16,7 @@ const APIUser = "wazuh"
 // APIPassword returns the random password of APIUser, or "" without Options.API.
 func (c *Cluster) APIPassword() string { return c.password }
 
-// APIURL returns the address of the node's API and page, without a trailing slash.
+// APIURL returns the address of the node's API and web UI, without a trailing slash.
 func (n *Node) APIURL() string { return "https://" + loopback(n.APIPort) }
 
 // APICertificate returns the path of the certificate that clients of APIURL must trust.

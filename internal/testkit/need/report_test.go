@@ -26,7 +26,7 @@ func TestReport(t *testing.T) {
 
 // taggedTests names the tests that a plain "go test" doesn't even compile.
 const taggedTests = `These tests need a build tag:
-  - the page in a browser: go test -tags browser -run Browser ./e2e/web
+  - the web UI in a browser: go test -tags browser -run Browser ./e2e/web
   - interoperability with Wazuh: go test -tags interop ./internal/testkit/interop
   - systemd, Docker and Podman: go test -tags guest -timeout 3h ./internal/testkit/guest
 `

@@ -84,7 +84,7 @@ var (
 // first.
 var (
 	Chromium = row(Need{
-		tests:  "the page in a browser",
+		tests:  "the web UI in a browser",
 		remedy: "install chromium, or name it in TESTUDO_CHROMIUM",
 		find:   func() (string, error) { return programs(cmp.Or(os.Getenv("TESTUDO_CHROMIUM"), "chromium"))() },
 		gaps:   chromiumStarts,

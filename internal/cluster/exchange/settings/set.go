@@ -1,6 +1,3 @@
-// Package settings makes nodes follow the master's settings (docs/internals/settings.md). The
-// master watches its files, checks each change, commits it to the ledger and offers it to its
-// followers. A follower merges its own values in, checks the result and installs it.
 package settings
 
 import (
