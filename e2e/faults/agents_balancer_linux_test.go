@@ -121,7 +121,7 @@ func TestLine_ThroughLoadBalancer(t *testing.T) {
 	for _, n := range f.Nodes() {
 		nodes, homes = append(nodes, agentAddress(n)), append(homes, n.Home)
 	}
-	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{e2e.EnrolAddress(f.Master())}, Count: agents, Tries: 3})
+	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{f.Master().EnrolAddress()}, Count: agents, Tries: 3})
 	if err != nil {
 		t.Fatal(err)
 	}

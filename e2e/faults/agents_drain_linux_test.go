@@ -25,7 +25,7 @@ const movingAgents = 60
 // of their events has arrived once.
 func sendNumberedEvents(t *testing.T, f *localcluster.Cluster, addresses ...string) (finish func()) {
 	t.Helper()
-	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{e2e.EnrolAddress(f.Master())}, Count: movingAgents, Tries: 3})
+	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{f.Master().EnrolAddress()}, Count: movingAgents, Tries: 3})
 	check.Must(t, err)
 	enrolment.Run(t.Context())
 	check.Must(t, enrolment.CheckHomes(t.Context(), localcluster.Homes(f.Nodes()), time.Minute))

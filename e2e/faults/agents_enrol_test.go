@@ -90,7 +90,7 @@ func (e *enrolTest) attempt(ctx context.Context, r keyhistory.Registration) *key
 	r.Node = n.Name
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
-	return e.remember(e.h.Enrol(ctx, e2e.EnrolAddress(n), r))
+	return e.remember(e.h.Enrol(ctx, n.EnrolAddress(), r))
 }
 
 // remember adds a successful registration to the agents that the test may later remove.
@@ -283,7 +283,7 @@ func TestEnrolment_KeysSpreadMeanwhile(t *testing.T) {
 	}
 	for round := range rounds {
 		name := fmt.Sprintf("watched-%d", round)
-		r := e.h.Enrol(ctx, e2e.EnrolAddress(e.f.Nodes()[round%3]), keyhistory.Registration{Agent: name, Node: e.f.Nodes()[round%3].Name, Name: name})
+		r := e.h.Enrol(ctx, e.f.Nodes()[round%3].EnrolAddress(), keyhistory.Registration{Agent: name, Node: e.f.Nodes()[round%3].Name, Name: name})
 		if r.Outcome != keyhistory.Done {
 			t.Errorf("%s: %s", name, r.Text)
 			break

@@ -98,7 +98,7 @@ func (e *enrolTest) verdict() []keyhistory.Final {
 func (e *enrolTest) enrolLast(name string) keyhistory.Entry {
 	e.t.Helper()
 	master := e.f.Master()
-	r := e.h.Enrol(e2e.Within(e.t, time.Minute), e2e.EnrolAddress(master), keyhistory.Registration{Agent: name, Node: master.Name, Name: name})
+	r := e.h.Enrol(e2e.Within(e.t, time.Minute), master.EnrolAddress(), keyhistory.Registration{Agent: name, Node: master.Name, Name: name})
 	if r.Outcome != keyhistory.Done {
 		e.t.Fatalf("no enrolment after the faults: %s; the master's log ends:\n%s", r.Text, e2e.LogTail(master, 20))
 	}

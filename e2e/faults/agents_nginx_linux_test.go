@@ -99,7 +99,7 @@ func TestEnrolment_ThroughNginx(t *testing.T) {
 	e := newEnrolTest(t, 2, seedOf(t))
 	var nodes []string
 	for _, n := range e.f.Nodes() {
-		nodes = append(nodes, e2e.EnrolAddress(n))
+		nodes = append(nodes, n.EnrolAddress())
 	}
 	address := startNginx(t, nodes)
 	ctx := e2e.Within(t, 2*time.Minute)
@@ -157,7 +157,7 @@ func TestEnrolment_KnownAtOnce(t *testing.T) {
 	count := long.Pick(30, 100)
 	for i := range count {
 		name := fmt.Sprintf("agent-%03d", i)
-		r := e.h.Enrol(e2e.Within(t, 20*time.Second), e2e.EnrolAddress(w), keyhistory.Registration{Agent: name, Node: w.Name, Name: name})
+		r := e.h.Enrol(e2e.Within(t, 20*time.Second), w.EnrolAddress(), keyhistory.Registration{Agent: name, Node: w.Name, Name: name})
 		if r.Outcome != keyhistory.Done {
 			t.Fatalf("%s: %s", name, r.Text)
 		}

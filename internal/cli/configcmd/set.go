@@ -24,7 +24,7 @@ type changeFlags struct {
 	IfVersion string `placeholder:"VERSION" help:"Refuse if the key has changed since 'config get --json' showed this version."`
 }
 
-// run makes the changes, and prints the outcome.
+// run makes the changes, and prints the outcome. The exit code is 3 if a node can't apply them.
 func (f *changeFlags) run(e *command.Env, changes []settingsapi.KeyChange) error {
 	if f.IfVersion != "" && len(changes) > 1 {
 		return command.UsageError{Text: "--if-version works with one key"}
@@ -43,12 +43,7 @@ func (f *changeFlags) run(e *command.Env, changes []settingsapi.KeyChange) error
 	if err != nil {
 		return err
 	}
-	return ShowOutcome(e, f.JSON, outcome)
-}
-
-// ShowOutcome prints what a change of settings has done. The exit code is 3 if a node can't apply it.
-func ShowOutcome(e *command.Env, asJSON bool, outcome *settingsapi.Outcome) error {
-	if err := e.Show(asJSON, outcome, strings.Join(outcome.Lines(), "\n")+"\n"); err != nil {
+	if err := e.Show(f.JSON, outcome, strings.Join(outcome.Lines(), "\n")+"\n"); err != nil {
 		return err
 	}
 	if outcome.Has(settingsapi.Failed) {
@@ -183,10 +178,13 @@ func readText(e *command.Env, file string) (string, error) {
 		return "", fmt.Errorf("%s has more than %d KiB", command.InputName(file), maxBytes>>10)
 	}
 	text, err := textfile.Clean(data)
-	if err == nil && strings.TrimSpace(text) == "" {
-		err = errors.New(command.InputName(file) + " is empty")
+	if err != nil {
+		return "", err
 	}
-	return strings.TrimRight(text, "\n"), err
+	if strings.TrimSpace(text) == "" {
+		return "", errors.New(command.InputName(file) + " is empty")
+	}
+	return strings.TrimRight(text, "\n"), nil
 }
 
 // unsetCmd implements "testudo config unset".

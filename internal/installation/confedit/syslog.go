@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/ossecxml"
+	"testudo/internal/platform/distinct"
 )
 
 // This file has the keys syslog.*. In ossec.conf, each protocol has a <remote> section of its own, and the
@@ -59,9 +60,7 @@ func (o syslogOption) get(d *Draft) (values []string, isSet bool) {
 			found = []string{cmp.Or(lastValue(section, port), impliedPort)}
 		}
 		for _, value := range found {
-			if !slices.Contains(values, value) {
-				values = append(values, value)
-			}
+			values = distinct.Append(values, value)
 		}
 	}
 	return values, values != nil
@@ -104,7 +103,7 @@ func (o syslogOption) unset(d *Draft) error {
 	}
 	for _, section := range slices.Backward(syslogSections(d)) { // a port without networks would raise a warning
 		var err error
-		if slices.ContainsFunc(section.Children, isSpecial) {
+		if slices.ContainsFunc(section.Children, isHandWritten) {
 			err = d.SetOption(section, networks)
 		} else {
 			err = d.RemoveSection(section)
@@ -116,8 +115,8 @@ func (o syslogOption) unset(d *Draft) error {
 	return nil
 }
 
-// isSpecial reports whether an option of a syslog section is one that only an operator writes.
-func isSpecial(option *ossecxml.Element) bool {
+// isHandWritten reports whether an option of a syslog section is one that only an operator writes.
+func isHandWritten(option *ossecxml.Element) bool {
 	return !slices.Contains([]string{"connection", protocol, port, networks, "local_ip", "ipv6"}, option.Name)
 }
 
@@ -144,7 +143,7 @@ func setProtocols(d *Draft, wanted []string) error {
 		if slices.Contains(wanted, protocolOf(section)) {
 			continue
 		}
-		if i := slices.IndexFunc(section.Children, isSpecial); i >= 0 {
+		if i := slices.IndexFunc(section.Children, isHandWritten); i >= 0 {
 			return fmt.Errorf("the section of %s has <%.32s>, which would be lost; edit %s", protocolOf(section), section.Children[i].Name, config.ConfPath)
 		}
 		if err := d.RemoveSection(section); err != nil {
@@ -199,7 +198,7 @@ func removeUnusedSyslog(d *Draft) error {
 	}
 	hasEffect := func(option *ossecxml.Element) bool {
 		isOtherPort := option.Name == port && strings.TrimSpace(option.Text) != defaultPort()
-		return isOtherPort || option.Name == networks || isSpecial(option)
+		return isOtherPort || option.Name == networks || isHandWritten(option)
 	}
 	for _, section := range sections {
 		if slices.ContainsFunc(section.Children, hasEffect) {

@@ -172,6 +172,7 @@ const (
 	InvalidAcceptance Code = 2096 // an acceptance of findings is incomplete or malformed
 	UnknownAcceptance Code = 2097 // no acceptance has this id
 	InvalidQuestion   Code = 2098 // a question about the fleet has a wrong argument
+	NoScanner         Code = 8090 // scanning for vulnerabilities is off
 
 	InvalidBlock      Code = 2190 // a request about a block has a wrong argument
 	UnknownBlock      Code = 2191 // no block has this id
@@ -179,7 +180,6 @@ const (
 
 	InvalidCoverage Code = 2170 // a request about coverage has a wrong argument
 	NotAccepted     Code = 2171 // the group has no acceptance of this kind of events
-	NoScanner       Code = 8090 // scanning for vulnerabilities is off
 )
 
 // The inbox of alerts.

@@ -57,7 +57,8 @@ func Init(dir string, s Spec, force bool) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	if first := wazuhversion.First(dir); first != nil && s.Role == string(config.Master) && cmp.Or(s.Version, wazuhversion.Auto) == wazuhversion.Auto {
+	choosesVersion := s.Role == string(config.Master) && cmp.Or(s.Version, wazuhversion.Auto) == wazuhversion.Auto
+	if first := wazuhversion.First(dir); first != nil && choosesVersion {
 		files = slices.Insert(files, 0, starterFile{wazuhversion.FirstPath, 0o640, false, first})
 	}
 	shipped, err := shippedRuleset()

@@ -97,17 +97,6 @@ func Directories() []Directory {
 	return list
 }
 
-// Prepare creates the missing directories in an existing Testudo or Wazuh installation, and
-// returns their relative paths. It doesn't change existing directories.
-func Prepare(dir string) (created []string, err error) {
-	root, err := Open(dir)
-	if err != nil {
-		return nil, fmt.Errorf("open home: %w", err)
-	}
-	defer root.Close()
-	return makeDirectories(root, skeleton())
-}
-
 // MakeFor creates dir and its missing directories for a restore. If isNew is true, it also gives
 // an existing dir its owner and mode.
 func MakeFor(dir string, isNew, isWitness bool) error {

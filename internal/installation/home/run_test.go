@@ -238,12 +238,22 @@ func TestCleanQueue_NoSocket(t *testing.T) {
 	}
 }
 
-func TestPrepare_OnlyWhatIsMissing(t *testing.T) {
+// makeSkeleton creates the directories that a home lacks, and returns their paths.
+func makeSkeleton(dir string) (created []string, err error) {
+	root, err := Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	return makeDirectories(root, skeleton())
+}
+
+func TestMakeDirectories_OnlyWhatIsMissing(t *testing.T) {
 	dir := t.TempDir()
 	if _, err := Init(dir, masterSpec(), false); err != nil {
 		t.Fatal(err)
 	}
-	if created, err := Prepare(dir); err != nil || created != nil {
+	if created, err := makeSkeleton(dir); err != nil || created != nil {
 		t.Errorf("of a whole home: %v, %v", created, err)
 	}
 	for _, gone := range []string{"queue", "var/multigroups"} {
@@ -251,22 +261,22 @@ func TestPrepare_OnlyWhatIsMissing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	created, err := Prepare(dir)
+	created, err := makeSkeleton(dir)
 	want := []string{"queue", "queue/alerts", "queue/cluster", "queue/db", "queue/diff", "queue/fts", "queue/masters", "queue/rids", "queue/sockets", "queue/tasks", "var/multigroups"}
 	if diff := cmp.Diff(want, created); diff != "" || err != nil {
 		t.Errorf("created (-want +got), %v:\n%s", err, diff)
 	}
-	if _, err := Prepare(filepath.Join(dir, "nowhere")); err == nil {
+	if _, err := makeSkeleton(filepath.Join(dir, "nowhere")); err == nil {
 		t.Error("prepared a home that is not there")
 	}
 }
 
-func TestPrepare_FileInTheWay(t *testing.T) {
+func TestMakeDirectories_FileInTheWay(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "etc"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Prepare(dir); err == nil {
+	if _, err := makeSkeleton(dir); err == nil {
 		t.Error("no error where a file takes a directory's place")
 	}
 }
@@ -322,7 +332,7 @@ func TestClearPIDs_Old(t *testing.T) {
 	if removed, err := ClearPIDs(dir); removed != nil || err != nil {
 		t.Errorf("without the directory: %v, %v", removed, err)
 	}
-	if _, err := Prepare(dir); err != nil {
+	if _, err := makeSkeleton(dir); err != nil {
 		t.Fatal(err)
 	}
 	// One stale pid file has our own pid, as happens after a container restart. Another
@@ -352,7 +362,7 @@ func TestClearPIDs_Old(t *testing.T) {
 func TestClearPIDs_OriginalRuns(t *testing.T) {
 	need.Proc.Require(t)
 	dir := t.TempDir()
-	if _, err := Prepare(dir); err != nil {
+	if _, err := makeSkeleton(dir); err != nil {
 		t.Fatal(err)
 	}
 	other, _, _ := helper(t, "wait", filepath.Join(dir, "framework/scripts", originalScript))

@@ -174,7 +174,11 @@ func (h *searchHistory) writeAlerts(ctx context.Context, to io.Writer, day time.
 	var counts searchCounts
 	for i := 0; i < count && ctx.Err() == nil; i++ {
 		at := day.Add(24 * time.Hour / time.Duration(count) * time.Duration(i))
-		number := random.IntN([]int{commonAddresses, cmp.Or(h.addresses, 50_000)}[i%2])
+		addresses := commonAddresses
+		if i%2 == 1 {
+			addresses = cmp.Or(h.addresses, 50_000)
+		}
+		number := random.IntN(addresses)
 		line, address = line[:0], appendAddress(address[:0], number)
 		sample := h.samples[random.IntN(len(h.samples))]
 		if number != countedAddress {

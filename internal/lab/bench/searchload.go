@@ -124,35 +124,49 @@ func (l loadedSearch) besideSteadyLoad(ctx context.Context, s timedSearch, rate 
 
 // atFullLoad measures the analysis in turns without and with two users who scan.
 func (l loadedSearch) atFullLoad(ctx context.Context, r *SearchReport) error {
-	var rates [2]Samples
-	for turn := range 22 {
-		searching, cancel := context.WithCancel(ctx)
-		var users errgroup.Group
-		for i := range 2 * (turn % 2) {
-			users.Go(func() (err error) {
-				for q := partOfAWord.query; err == nil; {
-					q.Rows = 50 + i
-					_, err = l.count(searching, q)
-				}
-				return err
-			})
-		}
-		run, err := l.load.run(ctx, 0, nil)
-		cancel()
-		failure := users.Wait()
-		if errors.Is(failure, context.Canceled) {
-			failure = nil
-		}
-		if err := errors.Join(err, failure, run.loss()); err != nil {
+	const rounds, scanningUsers = 11, 2
+	var alone, withScans Samples
+	for range rounds {
+		rate, err := l.rateBesideScans(ctx, 0)
+		if err != nil {
 			return err
 		}
-		rates[turn%2] = append(rates[turn%2], run.PerSecond)
-		if err := waitUntilIdle(ctx, l.node); err != nil {
+		alone = append(alone, rate)
+		if rate, err = l.rateBesideScans(ctx, scanningUsers); err != nil {
 			return err
 		}
+		withScans = append(withScans, rate)
 	}
-	r.Alone, r.WithScans = figure(rates[0]), figure(rates[1])
+	r.Alone, r.WithScans = figure(alone), figure(withScans)
 	return nil
+}
+
+// rateBesideScans returns the events a second of one run at full load, while some users repeat a scan. It
+// then waits until the node is idle.
+func (l loadedSearch) rateBesideScans(ctx context.Context, userCount int) (float64, error) {
+	searching, cancel := context.WithCancel(ctx)
+	var users errgroup.Group
+	for i := range userCount {
+		q := partOfAWord.query
+		q.Rows += i // so that the users don't share one job
+		users.Go(func() error {
+			for {
+				if _, err := l.count(searching, q); err != nil {
+					return err
+				}
+			}
+		})
+	}
+	run, err := l.load.run(ctx, 0, nil)
+	cancel()
+	failure := users.Wait()
+	if errors.Is(failure, context.Canceled) {
+		failure = nil
+	}
+	if err := errors.Join(err, failure, run.loss()); err != nil {
+		return 0, err
+	}
+	return run.PerSecond, waitUntilIdle(ctx, l.node)
 }
 
 func (r EventRun) loss() error {

@@ -50,8 +50,10 @@ func (b *searchBench) measureViews(ctx context.Context, run *SearchRun) error {
 		if err != nil {
 			return err
 		}
-		if count := alertCount.FindStringSubmatch(html); count == nil || strings.ReplaceAll(count[1], ",", "") != strconv.Itoa(b.history.counts.address) {
-			return fmt.Errorf("it doesn't count %d alerts", b.history.counts.address)
+		want := b.history.counts.address
+		shown := alertCount.FindStringSubmatch(html)
+		if shown == nil || strings.ReplaceAll(shown[1], ",", "") != strconv.Itoa(want) {
+			return fmt.Errorf("it doesn't count %d alerts", want)
 		}
 		return nil
 	})

@@ -117,7 +117,10 @@ func (c *Cluster) findMaster(ctx context.Context, except []*Node) (master *Node,
 		r, err := n.Election(ctx)
 		if err != nil {
 			notFound = fmt.Errorf("%w; %w", notFound, err)
-		} else if r.Role == string(config.Master) && r.Replica != nil && r.Replica.State == replica.StateMaster && r.Replica.Term >= status.Term {
+			continue
+		}
+		isMaster := r.Role == string(config.Master) && r.Replica != nil && r.Replica.State == replica.StateMaster
+		if isMaster && r.Replica.Term >= status.Term {
 			master, status = n, *r.Replica
 		}
 	}
@@ -143,7 +146,8 @@ func (c *Cluster) WaitMembers(ctx context.Context) error {
 		}
 		for _, n := range members {
 			m, _ := status.Member(n.Name)
-			if n != master && (!m.Reachable || !m.Voter && len(members) > 2 || !n.follows(ctx, master)) {
+			lacksVote := !m.Voter && len(members) > 2
+			if n != master && (!m.Reachable || lacksVote || !n.follows(ctx, master)) {
 				return fmt.Errorf("%s doesn't follow %s: %+v%s", n.Name, master.Name, m, n.tail())
 			}
 		}

@@ -164,7 +164,8 @@ func (c *Cluster) plan() ([]*Node, error) {
 		if o.Publish != nil {
 			n.published = o.Publish(n)
 		}
-		n.Home, nodes[i] = filepath.Join(c.dir, n.Name), n
+		n.Home = filepath.Join(c.dir, n.Name)
+		nodes[i] = n
 	}
 	return nodes, nil
 }

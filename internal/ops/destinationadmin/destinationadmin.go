@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 
 	"testudo/internal/api/functions/destinationapi"
-	"testudo/internal/api/functions/settingsapi"
 	"testudo/internal/installation/confedit"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/home"
@@ -48,8 +47,7 @@ func change(
 		return done, node.Advise(err)
 	}
 	var name string
-	var outcome *settingsapi.Outcome
-	outcome, err = settingsadmin.EditFiles(ctx, node, func(d *confedit.Draft) (err error) {
+	outcome, err := settingsadmin.EditFiles(ctx, node, func(d *confedit.Draft) (err error) {
 		name, err = edit(d)
 		return err
 	})

@@ -53,8 +53,10 @@ func Set(ctx context.Context, node ctl.Target, changes []settingsapi.KeyChange) 
 		return nil, err
 	}
 	edit := func(d *confedit.Draft) error { return settingsapi.Apply(d, changes, "") }
+	areAllOwn := len(own) == len(changes)
+	isRunningMaster := h.isMaster && h.isRunning
 	switch {
-	case h.ownsFiles(), len(own) == len(changes) && (!h.isMaster || !h.isRunning):
+	case h.ownsFiles(), areAllOwn && !isRunningMaster:
 		return EditFiles(ctx, node, edit)
 	case !h.isRunning:
 		return nil, h.errStopped()
@@ -117,10 +119,13 @@ func UsesFiles(ctx context.Context, node ctl.Target) (bool, error) {
 		return false, nil
 	}
 	h, err := inspect(ctx, node)
-	if err == nil && !h.ownsFiles() && !h.isRunning {
-		err = h.errStopped()
+	if err != nil {
+		return false, err
 	}
-	return err == nil && h.ownsFiles(), err
+	if !h.ownsFiles() && !h.isRunning {
+		return false, h.errStopped()
+	}
+	return h.ownsFiles(), nil
 }
 
 // EditFiles changes the files of a home with the command's own rights, and makes a running node read them.

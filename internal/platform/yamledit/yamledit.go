@@ -81,11 +81,13 @@ func Unset(content []byte, path string) ([]byte, error) {
 // AddItem returns the content with an item {name: NAME} in the list at path. name needs no quotes.
 func AddItem(content []byte, path, name string) ([]byte, error) {
 	values, err := Values(content)
-	if list := values[path]; err == nil && (list == nil || list.Kind != yaml.SequenceNode) {
-		content, err = Set(content, path, "")
-	}
 	if err != nil {
 		return nil, err
+	}
+	if list := values[path]; list == nil || list.Kind != yaml.SequenceNode {
+		if content, err = Set(content, path, ""); err != nil {
+			return nil, err
+		}
 	}
 	d, err := parse(content)
 	if err != nil {
@@ -119,8 +121,12 @@ func (d *document) applyFirst(edits []edit, path string, isDone func(next *docum
 func (d *document) valuesOutside(path string) map[string][]string {
 	values := map[string][]string{}
 	for _, m := range d.members {
-		if m.path != path && !strings.HasPrefix(m.path, path+".") && !hasMembers(m.value) && len(Scalars(m.value)) > 0 {
-			values[m.path] = append(values[m.path], Scalars(m.value)...)
+		isInside := m.path == path || strings.HasPrefix(m.path, path+".")
+		if isInside || hasMembers(m.value) {
+			continue
+		}
+		if scalars := Scalars(m.value); len(scalars) > 0 {
+			values[m.path] = append(values[m.path], scalars...)
 		}
 	}
 	return values
@@ -181,8 +187,10 @@ func (d *document) removal(m member) edit {
 		return edit{start, end, ""}
 	}
 	kept := strings.TrimLeft(v.comments, " \t")
-	if startsLine := kept[0] == '\n'; startsLine && strings.TrimSpace(d.Text[textfile.LineStart(d.Text, start):start]) == "" {
-		start, kept = textfile.LineStart(d.Text, start), kept[1:]
+	lineStart := textfile.LineStart(d.Text, start)
+	isFirstOnLine := strings.TrimSpace(d.Text[lineStart:start]) == ""
+	if kept[0] == '\n' && isFirstOnLine {
+		start, kept = lineStart, kept[1:]
 	}
 	return edit{start, end, kept + d.endOfComments(m, end)}
 }

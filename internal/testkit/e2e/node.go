@@ -196,7 +196,7 @@ func SendEvent(t *testing.T, n *localcluster.Node, event string) {
 // NewKeys enrols agents at a node and returns their keys.
 func NewKeys(t *testing.T, at *localcluster.Node, agents int) []agent.Key {
 	t.Helper()
-	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{EnrolAddress(at)}, Count: agents, Tries: 3})
+	e, err := simulate.NewEnrolment(simulate.EnrolOptions{Servers: []string{at.EnrolAddress()}, Count: agents, Tries: 3})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,9 +207,6 @@ func NewKeys(t *testing.T, at *localcluster.Node, agents int) []agent.Key {
 	t.Fatalf("enrolment: %+v", e.Report())
 	return nil
 }
-
-// EnrolAddress returns the HOST:PORT at which a node enrols agents.
-func EnrolAddress(n *localcluster.Node) string { return fmt.Sprintf("127.0.0.1:%d", n.EnrolPort) }
 
 // CanDial reports whether an address accepts a connection.
 func CanDial(network, address string) bool {

@@ -76,7 +76,8 @@ func (s *Spec) checkIntegration() error {
 	if !integrationName.MatchString(s.Name) {
 		return fieldError("name", "must be up to 64 letters, digits, - and _, such as ops, not %.32q", s.Name)
 	}
-	if len(s.Key) > maxSecret || !oneWord.MatchString(s.Key) || s.Key == "" && s.Type == config.TypePagerDuty {
+	lacksKey := s.Key == "" && s.Type == config.TypePagerDuty
+	if lacksKey || len(s.Key) > maxSecret || !oneWord.MatchString(s.Key) {
 		return fieldError("key", "must be one word of up to %d ASCII characters", maxSecret)
 	}
 	if s.URL == "" && s.Type == config.TypePagerDuty {

@@ -27,9 +27,9 @@ var loginKeys = []string{
 
 // addMail writes an <email_alerts>, and the server, the sender and the login that all mails share.
 func addMail(d *confedit.Draft, s Spec, defaultLevel int) (name string, _ error) {
-	for _, f := range [][2]string{{"to", s.To}, {"from", s.From}} {
-		if f[1] != "" && !plainAddress.MatchString(f[1]) {
-			return "", fieldError(f[0], "must be one address such as ops@example.com, not %.64q", f[1])
+	for _, f := range []specField{{"to", s.To}, {"from", s.From}} {
+		if f.value != "" && !plainAddress.MatchString(f.value) {
+			return "", fieldError(f.name, "must be one address such as ops@example.com, not %.64q", f.value)
 		}
 	}
 	d.Touch(mailSection)
@@ -90,10 +90,11 @@ func recipients(d *confedit.Draft) []string {
 func setServer(d *confedit.Draft, s *Spec) error {
 	present := valueOf(d, "mail.server")
 	isNew := s.Server != "" && s.Server != present
+	wakesProgram := !isNew && strings.HasPrefix(present, "/") && !isMailOn(d)
 	switch {
 	case s.Server == "" && present == "":
 		return fieldError("server", "is missing; give the mail server as HOST or HOST:PORT")
-	case strings.HasPrefix(s.Server, "/"), !isNew && strings.HasPrefix(present, "/") && !isMailOn(d):
+	case strings.HasPrefix(s.Server, "/"), wakesProgram:
 		return fieldError("server", "must be HOST or HOST:PORT; only an edit of %s can let a program send the mails", config.ConfPath)
 	case s.From == "" && valueOf(d, "mail.from") == "":
 		return fieldError("from", "is missing; give the sender's address")
@@ -112,11 +113,11 @@ func setServer(d *confedit.Draft, s *Spec) error {
 			return err
 		}
 	}
-	for _, f := range [][2]string{{"server", s.Server}, {"from", s.From}, {"username", s.Username}, {"password", s.Password}} {
-		if f[1] == "" {
+	for _, f := range []specField{{"server", s.Server}, {"from", s.From}, {"username", s.Username}, {"password", s.Password}} {
+		if f.value == "" {
 			continue
 		}
-		if err := d.Set("mail."+f[0], f[1]); err != nil {
+		if err := d.Set("mail."+f.name, f.value); err != nil {
 			return err
 		}
 	}

@@ -28,11 +28,15 @@ func addSyslog(d *confedit.Draft, s Spec) (name string, err error) {
 	name = net.JoinHostPort(out.Server, strconv.Itoa(out.Port)) + " " + out.Format
 	if present := withID(cfg, syslogout.NameOf(out)); present != nil {
 		was := &cfg.Notifications.Syslog[present.index]
+		caFile := ""
+		if len(was.TLS.CAFiles) > 0 {
+			caFile = was.TLS.CAFiles[0]
+		}
 		differs := ""
 		switch {
 		case was.Protocol != out.Protocol:
 			differs = "the protocol " + was.Protocol
-		case !hasCA(append(was.TLS.CAFiles, "")[0], s.CA):
+		case !hasCA(caFile, s.CA):
 			differs = "another certificate authority"
 		}
 		return name, checkSame(present, &s, differs)

@@ -1,6 +1,3 @@
-// Package destinationapi implements the API's functions that add, list, test and remove destinations of
-// alerts (docs/notifications.md). Destinations are ordinary sections of ossec.conf, so it also handles
-// those that were written by hand.
 package destinationapi
 
 import (
@@ -8,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -64,16 +62,19 @@ func (f Filter) String() string {
 	if f.Level > 1 {
 		parts[0] = fmt.Sprint("from level ", f.Level)
 	}
-	for _, condition := range [][2]string{
-		{"agents in ", strings.Join(f.Groups, " or ")},
-		{"rule ", strings.ReplaceAll(strings.Trim(fmt.Sprint(f.Rules), "[]"), " ", " or ")},
-		{"rules in ", f.RuleGroups},
-		{"location ", f.Location},
-	} {
-		if condition[1] != "" {
-			parts = append(parts, condition[0]+condition[1])
+	add := func(label string, alternatives ...string) {
+		if text := strings.Join(alternatives, " or "); text != "" {
+			parts = append(parts, label+" "+text)
 		}
 	}
+	rules := make([]string, len(f.Rules))
+	for i, id := range f.Rules {
+		rules[i] = strconv.Itoa(id)
+	}
+	add("agents in", f.Groups...)
+	add("rule", rules...)
+	add("rules in", f.RuleGroups)
+	add("location", f.Location)
 	return strings.Join(parts, ", ")
 }
 

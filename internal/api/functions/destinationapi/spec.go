@@ -37,6 +37,9 @@ type Spec struct {
 	Format   string `json:"format,omitempty"`
 }
 
+// specField is a field of a Spec, by its name in JSON.
+type specField struct{ name, value string }
+
 // Type declares a type of destination that Add can write.
 type Type struct {
 	Name, Title  string
@@ -119,7 +122,7 @@ func (s *Spec) checkFields() (*Type, error) {
 	if s.Level < 0 || s.Level > maxLevel {
 		return nil, fieldError("level", "must be from 1 to %d", maxLevel)
 	}
-	for _, f := range []struct{ name, value string }{
+	for _, f := range []specField{
 		{"name", s.Name}, {"url", s.URL}, {"key", s.Key}, {"noise", s.Noise}, {"ca", s.CA}, {"to", s.To}, {"from", s.From},
 		{"server", s.Server}, {"username", s.Username}, {"password", s.Password}, {"protocol", s.Protocol}, {"format", s.Format},
 	} {

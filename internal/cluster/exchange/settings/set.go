@@ -160,7 +160,9 @@ func (s Set) changesTo(next Set) Set {
 func (s Set) withKeyOf(local Set, allowNone bool) Set {
 	was, _ := config.CheckConf(config.ConfPath, bytes.NewReader(s[config.ConfPath])) // only the keys matter
 	now, _ := config.CheckConf(config.ConfPath, bytes.NewReader(local[config.ConfPath]))
-	if isDropped := allowNone && now.Present && now.Key == ""; now.Key == was.Key || !isDropped && !config.IsClusterKey(now.Key.Reveal()) {
+	isDropped := allowNone && now.Present && now.Key == ""
+	isUsable := isDropped || config.IsClusterKey(now.Key.Reveal())
+	if now.Key == was.Key || !isUsable {
 		return s
 	}
 	if text, err := config.WithClusterKey(s[config.ConfPath], now.Key); err == nil {
