@@ -110,7 +110,7 @@ func (b *base) adopt(plan services.Plan) {
 }
 
 // taskLog returns the logger for a task. The API derives the tag of a line from its task
-// (docs/reference/log-format.md#the-log-in-the-api).
+// (docs/reference/log-lines.md#the-log-in-the-api).
 func (b *base) taskLog(task string) *slog.Logger { return b.log.With(logging.Task(task)) }
 
 // path returns the full path of a file in the home.

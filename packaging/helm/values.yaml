@@ -62,7 +62,7 @@ agentService:
   address: "" # at which agents reach the service, for "testudo agents setup"; ClusterIP needs none
   ipFamilyPolicy: "" # PreferDualStack takes IPv4 and IPv6; the default is the cluster's first family
   annotations: {}
-# Port 55000 of the master-eligible nodes: the API, the page, and logs over HTTP.
+# Port 55000 of the master-eligible nodes: the API, the web UI, and logs over HTTP.
 apiService:
   type: ClusterIP
   names: [] # further host names and addresses for its certificate; a change makes a new one

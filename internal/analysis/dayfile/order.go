@@ -13,7 +13,7 @@ import (
 
 const orderVersion = 1
 
-// Order tells in which order the files of a Series were written (docs/reference/clocks.md#files-of-alerts).
+// Order tells in which order the files of a Series were written (docs/reference/settings.md#files-of-alerts).
 // That is the order of their IDs, until a change of the clock or the zone takes the date back.
 // The writer never returns to a file, so a reader that follows the Order gets each record once.
 // The zero value orders by ID. An Order never changes.

@@ -20,7 +20,7 @@
 // # Storage
 //
 // store.go keeps an index of the entries, and each content once
-// (docs/internals/formats-settings.md#the-history-of-changes). If the index is damaged, the master works
+// (docs/internals/formats.md#the-history-of-changes). If the index is damaged, the master works
 // on without a history, and raises history-not-recorded.
 //
 // command.go answers "testudo config", with diff.go and rollback.go.

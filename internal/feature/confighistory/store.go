@@ -24,7 +24,7 @@ import (
 	"testudo/internal/platform/confine"
 )
 
-// Table is the index of the history (docs/internals/formats-settings.md#the-history-of-changes).
+// Table is the index of the history (docs/internals/formats.md#the-history-of-changes).
 var Table = &ledger.Declaration{
 	Name:         "history",
 	Holds:        "the history of the configuration",

@@ -12,7 +12,7 @@ import (
 )
 
 // ListSource is one entry of "lists" in testudo.yaml: a file that the master downloads
-// (docs/reference/addresses.md#lists-from-a-url).
+// (docs/reference/rules.md#lists-from-a-url).
 type ListSource struct {
 	Name       string
 	URL        Secret

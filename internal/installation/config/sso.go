@@ -12,7 +12,7 @@ import (
 const SSOReturnPath = "/page/sso/callback"
 
 // SSO is the "sso" section of testudo.yaml: single sign-on by OpenID Connect
-// (docs/reference/sso.md). Its paths are resolved.
+// (docs/reference/access.md#single-sign-on). Its paths are resolved.
 type SSO struct {
 	Issuer      string
 	ClientID    string
@@ -55,7 +55,7 @@ func ssoFields() []field {
 				"If it refuses groups, the login goes on without that scope."},
 		{path: "sso.name_claim", check: anyText, at: func(c *Config) any { return &c.SSO.NameClaim },
 			doc: "The claim that names a person at the first login. If it is missing, the claim email or sub is used.",
-			see: "docs/reference/sso.md#names"},
+			see: "docs/reference/access.md#names-of-people"},
 		{path: "sso.userinfo", at: func(c *Config) any { return &c.SSO.UserInfo },
 			doc: "Also ask the provider's UserInfo endpoint for claims."},
 		{path: "sso.session_time", min: 60, max: 30 * day, at: func(c *Config) any { return &c.SSO.SessionTime },

@@ -100,7 +100,7 @@ func settingFields() []field {
 				"Wazuh nodes can't connect then. The master no longer needs a <key>, but with one it can tell a refused node why."},
 		{path: "auto_rebalance", at: func(c *Config) any { return &c.Testudo.AutoRebalance },
 			doc: "On the master: after a node's restart or drain, move as many agents back to it as it had, up to its share. With false, only 'testudo ctl rebalance' moves agents.",
-			see: "docs/reference/moving-agents.md#a-node-gets-its-agents-back"},
+			see: "docs/reference/agents.md#a-node-gets-its-agents-back"},
 		{path: FollowSetting, check: oneOf(Auto, "true", "false"), at: func(c *Config) any { return &c.Testudo.Follow },
 			doc: "Take the settings and ruleset/ from the master: true, false, or auto, which is true on a node that has joined. " +
 				"Addresses, ports, services and anything in etc/overrides.yaml stay the node's own.",
@@ -215,7 +215,7 @@ func componentFields() []field {
 		{path: "correlation.event_time", at: func(c *Config) any { return &c.Testudo.Correlation.EventTime },
 			doc: "Let rules count lines that arrive late, as after an outage, by their own timestamps. " +
 				"'testudo init' writes true in a new home.",
-			see: "docs/reference/late-lines.md"},
+			see: "docs/reference/rules.md#late-lines"},
 		{path: "spool.bytes", min: 4 * mebi, max: 64 << 30, at: func(c *Config) any { return &c.Testudo.Spool.Bytes },
 			doc: "Disk space for events that wait for the analysis. It is taken as needed, up to half of the free space.",
 			see: "docs/reference/spool.md#space"},
@@ -277,7 +277,7 @@ func sourceFields() []field {
 	return []field{
 		{path: "sources.learn_time", min: 1, max: 365 * day, at: func(c *Config) any { return &c.Testudo.Sources.LearnTime },
 			doc: "On the master: how long a source of logs must have been sending before it counts as steady.",
-			see: "docs/reference/sources.md#silence"},
+			see: "docs/reference/inputs.md#silent-sources"},
 		{path: "sources.silence_time", min: 2, max: 365 * day, at: func(c *Config) any { return &c.Testudo.Sources.SilenceTime },
 			doc: "On the master: a steady source must send nothing for at least this long before it raises an alert."},
 	}

@@ -9,7 +9,7 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
-// Upgrades holds <agent-upgrade> and <task-manager> (docs/reference/agent-upgrades.md#settings).
+// Upgrades holds <agent-upgrade> and <task-manager> (docs/reference/agents.md#settings-of-upgrades).
 // They are read only if the node runs UpgradeService.
 type Upgrades struct {
 	Enabled     bool

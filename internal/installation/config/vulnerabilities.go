@@ -9,7 +9,7 @@ import (
 )
 
 // Vulnerabilities is the "vulnerabilities" section of testudo.yaml, with defaults from ossec.conf
-// (docs/reference/feeds.md#settings).
+// (docs/reference/vulnerabilities.md#when-scanning-is-on).
 type Vulnerabilities struct {
 	// Enabled is "true", "false" or Auto. An enabled section of ossec.conf turns Auto into "true".
 	Enabled  string
@@ -67,7 +67,7 @@ func vulnerabilityFields() []field {
 			doc: "How often the master asks for newer feeds."},
 		{path: "vulnerabilities.max_age", min: 1, max: 100 * year, at: func(c *Config) any { return &c.Vulnerabilities.MaxAge },
 			doc: "Warn of a feed whose latest record is older than this. Microsoft's monthly feed gets 35 days more.",
-			see: "docs/reference/feeds.md#conditions"},
+			see: "docs/reference/vulnerabilities.md#old-feeds"},
 		{path: "vulnerabilities.index", at: func(c *Config) any { return &c.Vulnerabilities.Index },
 			doc: "Keep the findings in the indexer, if indexer.hosts names one. The default follows <index-status> in ossec.conf."},
 		mirror("debian", "A mirror of Debian's feed. An empty URL stands for the publisher's.",

@@ -37,7 +37,7 @@ const (
 // MergedName is the file that the node generates from the other files of a group or multigroup.
 const MergedName = "merged.mg"
 
-// The MITRE ATT&CK database (docs/internals/mitre.md).
+// The MITRE ATT&CK database (docs/internals/formats.md#the-mitre-database).
 const (
 	MitreDB       = "var/db/mitre.db"     // comes with a Wazuh installation
 	SharedMitreDB = "etc/shared/mitre.db" // made by "testudo ruleset mitre"; synchronised, and preferred

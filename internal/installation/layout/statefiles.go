@@ -16,7 +16,7 @@ const (
 	// CountersDir holds the agents' message counters, which prevent replays.
 	CountersDir = "queue/rids"
 	// AgentStays records how current each agent's data is on this node. Without it, the node checks that data
-	// again (docs/internals/data-move.md#the-file).
+	// again (docs/internals/formats.md#agents-stays).
 	AgentStays = DatabaseDir + "/testudo-stays.jsonl"
 	// AgentNames holds the earlier names of renamed agents (docs/reference/backup.md#ids-of-agents).
 	AgentNames = "queue/db/testudo-names.json"
@@ -55,11 +55,11 @@ const (
 	SavedVersion = "queue/db/testudo-version.json"
 	// Readiness records whether the node has had the cluster's files, and whether it was revoked.
 	Readiness = "queue/db/testudo-readiness.json"
-	// Drain records whether the node is drained, and how many agents it had (docs/reference/moving-agents.md).
+	// Drain records whether the node is drained, and how many agents it had (docs/reference/agents.md#moving-agents).
 	Drain = "queue/db/testudo-drain.json"
 	// CoverageSnapshot is a worker's list of the other nodes and the gaps in their alerts, in case you promote it.
 	CoverageSnapshot = "queue/db/testudo-outline.json"
-	// Uptime records when the node has analysed events, so that outages can be reported (docs/reference/outages.md).
+	// Uptime records when the node has analysed events, so that outages can be reported (docs/reference/health-alerts.md#outages).
 	Uptime = "queue/db/testudo-uptime.json"
 	// TrustedTime records when the node last ran, and the jumps of its clock. Without it, the node trusts the
 	// present date (docs/reference/settings.md#what-waits-for-a-trusted-date).
@@ -77,7 +77,7 @@ const (
 	// Digests caches the hashes of the synchronised files, which speeds up the start.
 	Digests = "queue/db/testudo-digests"
 	// AcceptedFiles holds the last manifest that the master has approved for its
-	// workers (docs/internals/file-state.md#state-of-held-files).
+	// workers (docs/internals/formats.md#state-of-synchronised-files).
 	AcceptedFiles = "queue/db/testudo-accepted.json"
 	// ReleasedDir holds the master's last good copies of synchronised files.
 	ReleasedDir = "queue/db/testudo-released"
@@ -99,7 +99,7 @@ const (
 // Settings and their history.
 const (
 	// SettingsState holds the shared settings that the node has installed or accepted, and its last good files. Only
-	// a node that follows the master or has followers has it (docs/internals/formats-settings.md#shared-settings).
+	// a node that follows the master or has followers has it (docs/internals/formats.md#shared-settings).
 	SettingsState = "queue/db/testudo-settings"
 	// SettingsJournal holds a change of several files of settings until all are written.
 	SettingsJournal = "queue/db/testudo-settings.journal"
@@ -178,11 +178,11 @@ const (
 
 // Vulnerabilities.
 const (
-	// FeedsDir holds the compiled feeds, and their origins in state.json (docs/reference/feeds.md#copies).
+	// FeedsDir holds the compiled feeds, and their origins in state.json (docs/reference/vulnerabilities.md#copies).
 	FeedsDir = "queue/db/testudo-feeds" // Wazuh 4.7 has queue/vulnerabilities, but only root can enter it
 	// FeedsWorkDir holds the feeds that are being downloaded, compiled or received. Each start empties it.
 	FeedsWorkDir = "queue/db/testudo-downloads"
-	// Findings holds each agent's last scan. Without it, the next scan raises no alerts (docs/internals/scanner.md#the-file).
+	// Findings holds each agent's last scan. Without it, the next scan raises no alerts (docs/internals/formats.md#baselines-of-scans).
 	Findings = "queue/db/testudo-findings"
 )
 

@@ -1,5 +1,5 @@
 // Package trustedtime tells which dates have surely passed, although the wall clock may be wrong
-// (docs/reference/clocks.md#what-waits-for-a-trusted-date). Code that deletes by date asks a Clock
+// (docs/reference/settings.md#what-waits-for-a-trusted-date). Code that deletes by date asks a Clock
 // in place of time.Now.
 //
 // A Clock compares the wall clock with the monotonic one. A step of the wall clock, and the time

@@ -14,7 +14,7 @@ import (
 )
 
 // This file names the alerts that a wrong clock has dated outside a search's period
-// (docs/reference/clocks.md#alerts-with-wrong-times).
+// (docs/reference/settings.md#alerts-with-wrong-times).
 
 const (
 	// A clock's error matters from a tenth of the period, or from a day. A smaller error only moves

@@ -10,11 +10,11 @@ import (
 	"testudo/internal/platform/lazyregexp"
 )
 
-// ownLine matches "TIME LEVEL: TEXT" (docs/reference/log-format.md#form-of-a-line).
+// ownLine matches "TIME LEVEL: TEXT" (docs/reference/log-lines.md#form-of-a-line).
 var ownLine = lazyregexp.New(`^(\d{4}/\d\d/\d\d \d\d:\d\d:\d\d) (DEBUG2?|INFO|WARNING|ERROR):(.*)$`)
 
 // daemonOf maps a tag or task of the node's log to the Wazuh daemon that would have done the
-// work (docs/reference/log-format.md#the-log-in-the-api). All other lines are home.Daemon's.
+// work (docs/reference/log-lines.md#the-log-in-the-api). All other lines are home.Daemon's.
 var daemonOf = map[string]string{
 	"Analysis": home.AnalysisDaemon, "Execd": home.ExecDaemon,
 

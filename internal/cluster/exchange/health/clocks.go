@@ -16,7 +16,7 @@ import (
 )
 
 // ClockDiffers means that a node's clock differs from the other nodes' clocks by 30 s or more
-// (docs/reference/clocks.md#when-clocks-differ).
+// (docs/reference/settings.md#when-clocks-differ).
 var ClockDiffers = status.Declaration{
 	Name:     "clock-differs",
 	Severity: status.Warning,

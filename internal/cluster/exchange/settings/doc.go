@@ -24,7 +24,7 @@
 // # Watching
 //
 // Nodes poll their files, because polling sees through links and mounts; watch.go has the intervals.
-// Polling pauses while nothing changes (docs/internals/idle.md#watched-files). A file in ruleset/ that is
+// Polling pauses while nothing changes. A file in ruleset/ that is
 // overwritten in place is found only by the slower scan.
 //
 // # Changes by key
@@ -33,6 +33,6 @@
 // any new fault, whatever integrity.hold_broken says. It reads and writes the files under one lock, so a
 // change never undoes another. A command that edits the files itself shares a flock on etc/ with the node.
 //
-// See also the stored formats (docs/internals/formats-settings.md#shared-settings) and the messages
-// (docs/internals/extensions-settings.md#following-the-masters-settings).
+// See also the stored formats (docs/internals/formats.md#shared-settings) and the messages
+// (docs/internals/extensions.md#following-the-masters-settings).
 package settings

@@ -20,7 +20,7 @@ import (
 	"testudo/internal/platform/wakeup"
 )
 
-// The messages (docs/internals/extensions-settings.md#following-the-masters-settings).
+// The messages (docs/internals/extensions.md#following-the-masters-settings).
 const (
 	feature        = "settings"
 	followCommand  = "t_settings" // worker: a report; the reply is an offer

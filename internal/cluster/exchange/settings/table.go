@@ -2,7 +2,7 @@ package settings
 
 import "testudo/internal/installation/ledger"
 
-// Table holds the accepted edition (docs/internals/formats-settings.md#shared-settings).
+// Table holds the accepted edition (docs/internals/formats.md#shared-settings).
 var Table = &ledger.Declaration{
 	Name:         ledger.Settings,
 	Holds:        "the settings that follow the master, and the shipped ruleset",
