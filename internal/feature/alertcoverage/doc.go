@@ -25,4 +25,15 @@
 //
 // A restored master doesn't know the nodes that joined after its backup. Each worker therefore sends it
 // the snapshot that it last received.
+//
+// # The period of a loss
+//
+//   - A node has left: from its first alert, or from its last report if it had no alerts, until it
+//     stopped as a worker. After a crash or a partition the loss lasts until the node was
+//     forgotten. It has no beginning if the node never reported its files, as a Wazuh node doesn't.
+//   - A file has vanished: the period of its alerts. A node's newest file may have grown unseen, so
+//     its loss lasts until the node stopped, started again or began a new file.
+//   - A node was restored, and the master knows nothing newer than the backup: from the backup, or
+//     from the first file that the backup lacks, to the restore.
+//   - The spool was damaged: from the oldest waiting event until the node found the damage.
 package alertcoverage

@@ -97,4 +97,15 @@
 // the whole period. With Query.Firsts it also returns each rule's first match, where further searches can
 // begin. These searches decode no values, because each node remembers the rows of its latest addresses and
 // accounts (sightings.go).
+//
+// # What the bucket's answers lack
+//
+// If the bucket can't be read, an answer has the gaps that it would have without a bucket. If the
+// master has never read it since its start, every period that begins before the master's files is
+// incomplete too.
+//
+// The master sees a cut-off member's new objects, and a former node's within its outline, when the
+// folder's snapshot expires (bucketsnapshot.go). It sees a former node's objects outside its
+// outline only when it reads that outline again (bucketsurvey.go). Beyond about 4,000 names,
+// maxRechecks makes that take more than a week.
 package alertsearch
