@@ -108,4 +108,14 @@
 // folder's snapshot expires (bucketsnapshot.go). It sees a former node's objects outside its
 // outline only when it reads that outline again (bucketsurvey.go). Beyond about 4,000 names,
 // maxRechecks makes that take more than a week.
+//
+// # What links no incident
+//
+// Alerts that only the indexer has join no incident, and their values aren't compared. Alerts that
+// only the bucket has can join an incident on their own host, but they neither begin one nor link a
+// further host. Beyond maxOwnAddresses bursts on a node, the older and smaller ones don't link a
+// further host by their host's own address (ownaddress.go).
+//
+// The beginning of a problem of the cluster stays in the rows while the node that has its end is
+// away (settled.go).
 package alertsearch

@@ -24,4 +24,13 @@
 // closes or reopens a selection, and the latest change that covers an alert gives its state. A worker
 // keeps its Copy only in memory, and updates it when a search needs that
 // (docs/internals/extensions.md#states-of-the-inbox).
+//
+// # Reused ids and restores
+//
+// If a removed agent's id is given again, the new agent inherits no owner and no note, but the
+// state "taken" lists its group until somebody closes it. For a user who may read all agents, one
+// group counts the alerts of both agents.
+//
+// If "restore --cluster" gets a backup without an inbox, the inbox is the one in the next master's
+// file.
 package inbox
