@@ -17,6 +17,8 @@ const stepsPerLimit = 128
 
 // finishAndFit signs and compresses the finished files, and only then deletes the oldest that
 // exceed the limit. If the disk has no room for a compression, it deletes a few and tries again.
+// A day's files go in the order of their numbers, so records that a restore has merged into a further file go
+// last.
 func (w *worker) finishAndFit(ctx context.Context, today time.Time) (stock, error) {
 	for {
 		var failed failures

@@ -16,6 +16,7 @@ import (
 )
 
 // A node without a limit of size can fill its disk with one file. This file saves most of its records.
+// A crash meanwhile leaves zeros in place of the deleted ones.
 
 // firstCut is the fraction of a file that shorten gives up first. Each further attempt doubles it.
 const firstCut = 64
