@@ -3,6 +3,17 @@
 // A worker may neither list nor read the bucket. So the uploader saves each range of a file before it
 // uploads it (state.go, plan.go). The range alone decides the names and the content of its objects
 // (upload.go), and repeating it adds nothing.
+//
+// After a failure, the uploader repeats the same range after 1 to 15 s. Of a damaged compressed
+// file it uploads the part before the damage, and reports the rest; drains and stops don't wait for
+// that rest.
+//
+// A node uploads records twice only if it can't know that the bucket has them:
+//
+//   - the last minute of a snapshot or copy of a running node, unless "testudo backup" made it;
+//   - the files of a backup that was made before there was a bucket, or during an outage or a
+//     backlog;
+//   - the rest of a file that a restore has split off, or that a full disk has shortened.
 package bucketout
 
 import (

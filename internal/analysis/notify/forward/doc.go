@@ -25,4 +25,13 @@
 // A position belongs to a destination's name and settings. When these change, the Pool pairs each vanished
 // destination with a new one of the same kind, the most similar names first, so that the backlog survives
 // (inherit.go).
+//
+// # Urgent alerts and counts
+//
+// An urgent alert also overtakes the waiting mails whenever these are five seconds late
+// (urgent.go).
+//
+// The counts of folded messages and of bots' noise are part of the saved state, so they survive a
+// restart and a crash (foldstate.go). The noise's count goes out at once when the node leaves the
+// cluster.
 package forward

@@ -1,5 +1,13 @@
 // Package mail sends alerts by SMTP or through a sendmail program, by default with the subjects
 // and bodies of Wazuh's wazuh-maild (docs/reference/notifications.md#mail).
+//
+// A mail counts as refused if it exceeds the server's SIZE, or if the server answers its text with
+// 5xx. So it does after ten minutes in which the server answers the text with 4xx or hangs up on
+// it. Package forward then sends it in halves, and finishes them even beyond the hourly limit. A
+// single alert is too large, and is shortened, if it exceeds SIZE or the reply is 552, 5.2.3 or
+// 5.3.4.
+//
+// An OAuth access token is renewed five minutes before it expires, and after a failed login.
 package mail
 
 import (
