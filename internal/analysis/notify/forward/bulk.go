@@ -57,6 +57,7 @@ type Faults struct {
 
 // runBulk delivers records to f.d.Bulk until ctx ends, or for Resend until the period ends.
 // See deliver for the two contexts.
+// A record counts as done only once it is acknowledged and on the node's disk.
 func (f *Forwarder) runBulk(ctx, sending context.Context) error {
 	var flushed time.Time
 	for waiting := 0; ctx.Err() == nil; {

@@ -175,6 +175,8 @@ func (s *sender) indexName(f *found) string {
 
 // id returns a record's id (docs/reference/opensearch.md#ids). It must never change between
 // releases. It begins with the time, because OpenSearch looks up ascending ids faster.
+// The alert's own id wouldn't do, because it repeats across nodes and in archives. Nor would the
+// offset alone, because a power cut can make the node use it again.
 func (s *sender) id(r forward.Record, t time.Time) (id [28]byte) {
 	text := append(append(append(append(s.scratch[:0], s.node...), 0), r.File...), 0)
 	s.hash.Reset()

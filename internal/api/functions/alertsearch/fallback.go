@@ -8,6 +8,11 @@ import (
 
 // fallback adds the indexer's alerts to the answers of the nodes. Each alert has one source: a
 // node that answers supplies its alerts from reply.Oldest on, and the indexer supplies the rest.
+//
+// Oldest is the midnight that begins a node's oldest file if the node has deleted files, and otherwise the time
+// of its oldest alert. While the master can't list the nodes, the indexer supplies all alerts of unknown nodes,
+// and the answer is incomplete. Days that were deleted between a node's files remain a gap if the master never
+// saw them.
 type fallback struct {
 	*round
 	in           *indices
