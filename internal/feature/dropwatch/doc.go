@@ -9,4 +9,7 @@
 // to fill the smallest queue. It asks them 70 s later, and passes changed counters to package
 // agentdrops. There the master announces the increase, and then stores the counters. A new start time
 // or a smaller counter means that the agent has begun again at zero.
+//
+// The Watcher asks the busiest agents first. Without a master, the alert waits. Under a Wazuh
+// master, each worker announces its own agents' drops.
 package dropwatch
