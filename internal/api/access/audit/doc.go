@@ -43,6 +43,9 @@
 // also written only after the event, so a crash just after an enrolment, a join or an edit can
 // lose its record.
 //
+// With an external wazuh-analysisd, a crash can repeat a record. The number of dropped records
+// becomes an alert only if there is room again before the node stops.
+//
 // # Joined workers
 //
 // The master makes the alerts for a joined worker's logins and changes, because it doesn't trust
