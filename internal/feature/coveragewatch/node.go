@@ -1,6 +1,10 @@
 // Package coveragewatch joins what the nodes know about each agent's events. The master keeps the result
 // in the ledger, with the acceptances, and answers the API's questions about coverage
 // (docs/internals/formats.md#arrival-times-for-coverage).
+//
+// A new agent with an old id inherits nothing. If the clock jumps back, or more than a week ahead,
+// the master watches all agents anew, and forgets the events that then lie in the future or more
+// than a week back.
 package coveragewatch
 
 import (
