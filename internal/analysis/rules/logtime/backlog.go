@@ -20,7 +20,7 @@ const (
 	MinPause = 200 * time.Millisecond
 	minRush  = 16
 
-	maxLogs   = 1 << 16
+	maxLogs   = 1 << 16          // late logs that are followed; the lines of further logs are no backlog
 	idleTime  = 10 * time.Minute // after which a log without late lines is forgotten
 	gainsTime = time.Minute      // how long a log counts as catching up after it has gained on the clock
 )
