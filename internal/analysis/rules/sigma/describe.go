@@ -30,6 +30,7 @@ func (d *document) describe() *Rule {
 		Description: textOf(d.Node, "description"), Tags: textsOf(d.Node, "tags"), FalsePositives: textsOf(d.Node, "falsepositives"),
 	}
 	r := &Rule{Name: textOf(d.Node, "name"), File: d.file, Line: d.Line}
+	// Users name the rule by the resulting number in searches and responses, so it must never change.
 	r.Key = hashOf(cmp.Or(about.UUID, r.Name+"\n"+about.Title))
 	r.Rule = event.Rule{ID: FirstID + int(r.Key%idCount), Description: about.Title, Groups: "sigma,", Sigma: about}
 	r.OwnAdvice, _ = d.advice() // checkAdvice reports the mistake
