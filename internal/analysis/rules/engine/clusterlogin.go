@@ -11,7 +11,9 @@ import (
 
 // This file lets scenarios count over all nodes (docs/internals/extensions.md#logins). Each node
 // counts its own logins. The master counts those of the workers too, and answers with the attacks
-// that have been reported, so that no worker reports one again.
+// that have been reported, so that no worker reports one again. Two nodes that complete a count
+// before they hear of each other, which takes about 10 ms, both raise an alert. Logins that a worker
+// hasn't sent when it stops count only on that worker.
 
 // LoginSender passes a worker's logins to the master's Correlator.CountLogin.
 type LoginSender interface {
