@@ -12,7 +12,8 @@ import (
 )
 
 // A removal leaves a tombstone: an Edition without a digest, which overrules all editions that were
-// installed before it. So a node that has missed the removal can't bring the file back.
+// installed before it. So a node that has missed the removal can't bring the file back. Nor can a
+// restored master, as long as a standby or a worker with the shared key has the tombstone.
 
 // Remove deletes feeds on a node, which passes that on to the others. A name may also be a kind, for
 // all its releases. Remove returns the names of the files.
