@@ -84,7 +84,8 @@ func retentionAfter(all settingsapi.Settings, changes []settingsapi.KeyChange) (
 	return r, nil
 }
 
-// deletionPlans asks all nodes which files a retention wouldn't keep.
+// deletionPlans asks all nodes which files a retention wouldn't keep. A node that can still compress
+// files may delete fewer.
 func (h *Handler) deletionPlans(r *request, retention config.RetentionSettings) (_ []nodePlan, isKnown bool) {
 	if !r.who.Permissions.AllowsAll(agentRead, "agent:id") { // a refusal would be audited
 		return nil, false
