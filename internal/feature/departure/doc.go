@@ -6,4 +6,9 @@
 // alerts, and revokes the worker's key (master.go). A master that was down, or was restored from a
 // backup, learns of the departure from the mark in the bucket. If a step fails, the worker stays in the
 // cluster as an absent node.
+//
+// Little outlasts a worker that has left, and all of it is bounded: its revoked certificate and its
+// invitation (package authority), the record of its alerts (alertcoverage), its own logs as sources for
+// ten minutes (sourcewatch), and its ended problems for an hour (healthalert). The master keeps its
+// agents' facts and dropped log lines by agent, not by node.
 package departure
