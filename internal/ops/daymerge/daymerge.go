@@ -4,6 +4,7 @@
 // The records of the home keep their files and offsets, because positions of destinations, the
 // spool's last commit and references to alerts point there. So records that the home lacks either
 // complete its copy of their file, or become a further numbered file of their day.
+// The home keeps its own order of the files (dayfile.Order); if it has none, it gets the backup's.
 //
 // A record is in one of two states:
 //   - intact: it looks as the analysis has written it.
