@@ -241,6 +241,7 @@ func (c *Controller) findFault(own *replica.Replica) fault {
 	if lease == nil || lease.Err() != nil {
 		return fault{}
 	}
+	// Lost packets count if most standbys report them, or at least two nodes that outnumber the unaffected workers.
 	names, most := own.LossyStandbys()
 	names = append(names, c.announcer.Lossy(lease.Term())...)
 	names = slices.Compact(sorted.Strings(slices.Values(names)))

@@ -42,6 +42,7 @@ func (g registration) isWrongIn(r record) bool {
 // the node has become the elected master. As a worker it didn't know them, so a node that joined
 // late has the wrong time in every row. The work takes a twentieth of the time, beside the
 // node's other work. RunDateCorrection returns nil when ctx is done.
+// For the first seconds, all but the newest dateBatch agents may still show too late a time.
 func (s *Store) RunDateCorrection(ctx context.Context) error {
 	for wakeup.Wait(ctx, s.adoptedSignal) {
 		lifecycle.Sleep(ctx, dateDelay)

@@ -99,6 +99,7 @@ func (r *Replica) suspendAsBehind(id identity, suspension string) {
 
 // checkAddress suspends a member that starts at another address. It may have moved, but it
 // may also be a clone, whose original has acknowledged later changes.
+// Once a master has admitted a clone, it refuses the original for as long as the clone answers.
 func (r *Replica) checkAddress(id identity) {
 	if self, ok := findServer(id.Members, withID(id.serverID())); ok && self.Address != r.cfg.Address && len(id.Members) > 1 {
 		r.suspend(id, "its state was made at "+self.Address+", so it has moved or is a clone")
