@@ -69,7 +69,7 @@ type tree struct {
 	files  []file
 	digest uint64 // hash of all entries in files
 	held   bool   // agent.conf is broken or deleted, and agents don't get that change (see vetConf)
-	frozen bool   // agent.conf is broken and has no last good version: keep merged.mg
+	frozen bool   // agent.conf is broken and has no last good version: keep merged.mg; a new one lacks agent.conf
 
 	merged     bool      // the group's merged.mg existed at this scan
 	writeAfter time.Time // after files were deleted, merged.mg isn't written until then (mustWait)

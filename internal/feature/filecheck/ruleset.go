@@ -121,6 +121,7 @@ func (c *Checker) checkRuleset(ctx context.Context, changes []*filesync.Change) 
 // blameNext compiles the ruleset as the workers would receive it. If there is an error
 // in one of the changed files, it marks that file as broken and returns true. It
 // ignores errors in unchanged files, which say nothing about the changes.
+// The files that load after such an unchanged file are then checked only for broken XML.
 func (c *Checker) blameNext(source ruleset.Source, changes map[string]*filesync.Change) bool {
 	for _, files := range []*[]ruleset.File{&source.Decoders, &source.Lists, &source.Rules} {
 		*files = c.asSent(*files, changes)

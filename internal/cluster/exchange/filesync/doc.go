@@ -22,4 +22,10 @@
 //
 // The last good version of a file from an earlier term is copied to testudo-released only once the
 // master holds that file back.
+//
+// # Files that are held back or unreadable
+//
+// Without a last good version, an elected master sends the version that it has last committed, if any.
+// If another program makes merged.mg, a group's loss holds back the merged.mg of all multigroups. A file
+// that a worker can't read is missing from its manifest, so the master sends it again at each check.
 package filesync
