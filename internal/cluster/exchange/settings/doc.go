@@ -21,6 +21,11 @@
 // values. It saves such a file before it replaces it. It undoes edits only while it has an offer from a
 // master, because without one it may be the next master itself.
 //
+// # Broken files at a start
+//
+// A node that follows or has followers replaces broken files by its last good ones, but keeps its newest
+// <key> and ruleset/. If it can't write, it leaves the files alone and only runs with the last good settings.
+//
 // # Watching
 //
 // Nodes poll their files, because polling sees through links and mounts; watch.go has the intervals.
