@@ -109,6 +109,7 @@ func (s *Snapshot) adopt(old *Snapshot, k Kind) map[int]int {
 			continue
 		}
 		for clash := defaultIDs[name] != 0; clash; clash = taken[name] {
+			// A custom object can't keep the name of a default.
 			name += "_user"
 		}
 		newIDs[id] = id
