@@ -76,6 +76,8 @@ func (j change) offBefore(after time.Duration) time.Duration {
 
 // Correction returns how far to move the dates of something that a wrong clock has made, and that is
 // meant to last from created to expires. It returns 0 if the dates are right, or nothing shows their error.
+// After a clock was behind, it moves only an expiry that the correction has skipped, and none if the clock
+// was behind from the node's first start. That can also prolong something from the hours that were repeated.
 func (c *Clock) Correction(created, expires time.Time) time.Duration {
 	if created.Sub(c.Latest()) > time.Hour {
 		return -time.Until(created).Truncate(time.Second)

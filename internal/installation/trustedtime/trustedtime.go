@@ -7,6 +7,7 @@
 // has run for as long as the jump, or for MaxProbation. A jump in the other direction cancels it.
 // A jump of less than a minute counts at once. The Clock also remembers its jumps, to tell which stored
 // times are wrong (spells.go).
+// While the node's clock differs from the other nodes' clocks, the Clock goes by the earlier one.
 //
 // Some errors can't be known. A clock that is ahead at a start looks like an outage. That it was behind
 // before a start shows only by comparison with other nodes or an earlier run.

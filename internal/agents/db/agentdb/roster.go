@@ -77,6 +77,8 @@ type record struct {
 
 // hasUnknownTime reports whether the agent lacks its enrolment time, or is disconnected and
 // lacks the time of that.
+// The store fills in the present time, at its start or when it next checks for disconnected agents.
+// An external wazuh-db keeps a date_add of 0, so the API's older_than doesn't select that agent.
 func (r *record) hasUnknownTime() bool {
 	return r.addedAt <= 0 || r.status == agent.Disconnected && r.disconnectedAt <= 0
 }

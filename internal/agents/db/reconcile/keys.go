@@ -114,6 +114,7 @@ func (r *Reconciler) compare(text *keytable.Text, ids []agent.ID) *keyDiff {
 // enrolmentTimes returns the enrolment times of the given sorted agents, in Unix seconds or 0. Only a
 // master writes these times. With recent, the agents have just been added to client.keys, so their
 // times are at the end of the file.
+// An agent whose time is missing, or in the future, counts as enrolled when the node first sees its key.
 func (r *Reconciler) enrolmentTimes(text *keytable.Text, ids []agent.ID, recent bool) []int64 {
 	var tail int64
 	if recent {
