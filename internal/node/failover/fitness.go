@@ -203,6 +203,7 @@ func (c *Controller) handOverOrReport(ctx context.Context, w *fitnessWatch, own 
 	severity, effect := status.Warning, "It can't work as the master"
 	if c.master.Load() {
 		if !f.hasNoSuccessor && own.Yield(ctx, fmt.Errorf("%s: %w", reason, f.err)) == nil {
+			// Avoid the role if a standby can't recheck the fault, or after a second hand-over within avoidTime.
 			if !f.probed || now.Sub(w.handedOver) < avoidTime {
 				w.avoidUntil = now.Add(avoidTime)
 			}
