@@ -8,7 +8,7 @@
 // Both files have Wazuh's format, and other processes may write to them at any time.
 // The database therefore keeps SQLite's rollback journal, and has only two tables that
 // Wazuh lacks and ignores: revocation times in microseconds, and the names of removed people.
-// Both go back with a restore, which so frees the names that people have taken since the backup.
+// A restore takes these tables back too, and so frees the names that people have taken since the backup.
 //
 // An elected master also keeps both files and the tokens' key in the ledger: records.go has
 // the format, adopt.go begins a term, and commit.go commits the changes.
