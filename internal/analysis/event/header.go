@@ -14,7 +14,8 @@ type Header struct {
 	hasHost    bool // Host is present, possibly empty
 
 	// IsCertain is set if the line is almost certainly syslog. It isn't set for "2026-03-03
-	// 08:15:02 install sudo:amd64", which only looks like it.
+	// 08:15:02 install sudo:amd64", which only looks like it. A header is certain if it is that of
+	// RFC 5424, has a process id, or has a host and a program after a time stamp of syslog.
 	IsCertain bool
 
 	lacksPID                  bool   // in RFC 5424

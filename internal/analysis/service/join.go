@@ -16,7 +16,8 @@ import (
 // A message that waits for the rest of its event is taken from the spool, but not finished. The commit of the joined
 // event finishes all its messages, so a restart joins them again without further state. When the wait is over, the
 // worker puts the last message back into the queue, and analyses the joined text in its place. The wait doesn't end
-// while the sender has earlier events in the queue.
+// while the sender has earlier events in the queue. If the earlier pieces of a container's line were analysed before
+// a restart, the later piece looks like a whole line, and is decoded as one.
 
 // joining holds a worker's messages that wait for the rest of their event. They stay unfinished in
 // the spool, so a restart finds them again.

@@ -7,7 +7,8 @@ import (
 	"testudo/internal/installation/ledger"
 )
 
-// Table holds the master's records, by the source's ID.
+// Table holds the master's records, by the source's ID. After a restore, an alert that is newer than the backup
+// comes again if its source is still silent, and otherwise never gets its end.
 var Table = &ledger.Declaration{
 	Name:         "sources",
 	Holds:        "the record of which sources of logs are steady, silent or accepted",

@@ -8,7 +8,8 @@ import (
 	"testudo/internal/platform/jsontext"
 )
 
-// This file splits JSON into values, and finds the next one after a damaged value.
+// This file splits JSON into values, and finds the next one after a damaged value: on the next line, or as
+// the array's next element. After a missing bracket in the middle of an array, the rest is one damaged value.
 
 // whiteSpace is that of JSON.
 const whiteSpace = " \t\r\n"

@@ -106,6 +106,7 @@ func otlpBatch(logsData []byte) batch {
 func (r *otlpReader) position() string { return fmt.Sprint("record ", r.records+1) }
 
 // skipDamage counts a damaged message as one unreadable record, so that the reader goes on after it.
+// After a wrong length, the rest of the enclosing message is one such record.
 func (r *otlpReader) skipDamage() {
 	if errors.Is(r.err, errDamaged) {
 		r.err = r.to.keepUnreadable("A record of OTLP can't be read.", errDamaged.Error(), r.position)

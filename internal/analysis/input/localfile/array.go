@@ -8,6 +8,8 @@ import (
 )
 
 // This file reads JSON arrays of records, which needn't consist of lines (docs/reference/inputs.md#arrays).
+// After a damaged record, the file is read line by line. A position includes the place within the array, so a
+// crash neither loses nor repeats a record.
 
 // chunk is the result of one read.
 type chunk struct {

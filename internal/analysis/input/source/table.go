@@ -14,7 +14,7 @@ import (
 	"testudo/internal/analysis/event"
 )
 
-// Times in seconds.
+// Times in seconds. A forward jump of the clock counts as time without lines.
 const (
 	sweepEvery  = 60
 	keepIdle    = 7 * 24 * 3600 // how long a source without lines stays in the table

@@ -62,6 +62,9 @@ func (w *Worker) tryHeader(e *event.Event, h *event.Header, scanner *match.Scann
 // event. Decoders have been written for both forms, so the choice depends on which decoders
 // match (docs/reference/inputs.md#existing-decoders). found holds the literals of e.Log before the
 // call, and those of the preferred log after it.
+//
+// Wazuh's header stays if one of the user's decoders matches it; if a shipped decoder matches it, unless
+// h is certain and has a decoder too; and if no decoder matches either, and h isn't certain.
 func (w *Worker) prefers(h *event.Header, e *event.Event, scanner *match.Scanner, found *match.Set) bool {
 	if h.Log == e.Log && h.Program == e.Program {
 		return true // only the time stamp and the host differ
