@@ -5,7 +5,8 @@
 // Package agentstatus detects the agents that have timed out. Only a master or a standalone
 // node sends events about them, because a worker can't know whether an agent has moved
 // to another node. The database remembers which events are still owed, so they survive a
-// restart and a change of master.
+// restart and a change of master. Events can repeat if a master is killed while it sends them, or
+// if a master is restored and no worker has a copy of the states.
 package monitor
 
 import (

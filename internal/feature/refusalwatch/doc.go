@@ -13,7 +13,8 @@
 // sent a message since the node refused the same address.
 //
 // A clone that has sent more messages in its life than the first machine passes this test, because it looks like an
-// agent that has moved. The rounds find such clones.
+// agent that has moved. The rounds find such a clone within about 40 s. A clone that got in only because more than ten
+// agents connected in that second is found within about 4 s.
 //
 // # Finding a clone in the rounds
 //
@@ -27,4 +28,10 @@
 // A connection doesn't count while its node is behind with reading it, sends it away, or has seen it close. If the
 // order of the two connections is uncertain, each must pass the test against the other. A single node applies the same
 // test before it reports a refused connection as a clone.
+//
+// # Agents that move
+//
+// A machine on TCP wins over one on UDP. An agent that only moves isn't refused, even if its old connection is
+// half-open. It waits for up to connection_overtake_time if it returns to the node that still has that connection, if
+// a crash has reset its counter of messages, or if it has a clone with the same address, as behind a load balancer.
 package refusalwatch

@@ -20,7 +20,8 @@ import (
 // The thresholds follow from how agents retry (docs/reference/agents.md#when-a-machine-is-listed).
 const (
 	// A machine is listed after manyTries, or after fewTries that span more than longSpan. A removed
-	// agent is refused up to six times within 45 s before it enrols again.
+	// agent is refused up to six times within 45 s before it enrols again. Over UDP it notices its
+	// removal only after minutes, and is listed until then.
 	manyTries = 8
 	fewTries  = 3
 	longSpan  = time.Minute
