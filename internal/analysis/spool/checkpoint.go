@@ -96,6 +96,7 @@ func (s *Spool) discardPrevious() error {
 
 // secureOutput is like syncOutput, but rewrites the file's outputs first if its last sync has failed.
 // The kernel marks the pages of a failed sync as clean, so another sync alone would skip them.
+// The outputs can still be lost if the node restarts before a sync succeeds, or if their file is being rotated.
 // The caller holds checkpointing.
 func (s *Spool) secureOutput(path string, wanted int64) (isWritten bool, err error) {
 	c := &s.commits

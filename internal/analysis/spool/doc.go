@@ -41,7 +41,8 @@
 // data to each file.
 //
 // An active response waits for its event's commit. A destination of alerts notes each delivery in its position file
-// right before the step that completes the delivery (forward.MarkSending).
+// right before the step that completes the delivery (forward.MarkSending). The indexer needs no such note, because an
+// alert that is sent again has the same id.
 //
 // # Power failures
 //
