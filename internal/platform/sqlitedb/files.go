@@ -97,6 +97,8 @@ func (s *fileSet) hasLog() bool { return s.index != nil }
 //     [fileSet.advance] has recorded them.
 //   - In rollback journal mode, every commit changes the main file, so only deleted and
 //     replaced files are reported.
+//
+// In WAL mode, touch counts as overwriting. The rebuild then loses nothing that this process has written.
 func (s *fileSet) detectTampering() (changes [3]tampering, found bool) {
 	for i, was := range s.states {
 		if was.inode == 0 {

@@ -47,7 +47,8 @@ type failure struct {
 // hopeless reports whether the file has been unwritable for graceTime.
 func (f failure) hopeless(now time.Time) bool { return f.err != nil && now.Sub(f.since) >= graceTime }
 
-// noteFailure reports that a locked file can't be written, and schedules a retry.
+// noteFailure reports that a locked file can't be written, and schedules a retry. Other agents wait for at most
+// graceTime if the queue is full, and for a second or two at each attempt that meets another program's lock.
 func (s *Store) noteFailure(f *file, err error) {
 	s.failures.Fail(s.o.Log, slog.LevelError, "Can't write the database of an agent; retrying.",
 		slog.String("file", s.path(f.id)), slog.Any("error", err))

@@ -32,7 +32,8 @@ func (s *Store) IsFull(id agent.ID) bool {
 }
 
 // runWithoutGrowth is like [agenttable.Run], but undoes a command that makes the file
-// grow, and returns replyFull. The agent can still delete rows and reuse their space.
+// grow, and returns replyFull. The agent can still delete rows and reuse their space. The transaction that
+// reaches the limit may exceed it.
 func runWithoutGrowth(conn *sqlitedb.Conn, version agenttable.Version, c command) (reply string, err error) {
 	before, err := pageCount(conn)
 	if err != nil {

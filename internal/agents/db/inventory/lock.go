@@ -58,7 +58,8 @@ func (s *Store) fileLocked(id agent.ID, p purpose) (*file, error) {
 func (s *Store) registered(id agent.ID) bool { return id == agent.Manager || s.o.Registered(id) }
 
 // Admit reports whether an agent is registered, after giving Options.Register a chance
-// to register it.
+// to register it. So an agent that is only in client.keys is added at once, whereas an external
+// wazuh-db refuses its data until it has added the agent itself.
 func (s *Store) Admit(ctx context.Context, id agent.ID) bool {
 	if s.registered(id) {
 		return true
