@@ -3,6 +3,8 @@
 //
 // The added part stands between two comments at the start of the file. Of the sections with one
 // location, an agent uses only the last, so the user's sections take precedence.
+//
+// An agent looks for a missing audit.log every 64 seconds. After a power cut it can repeat that log's last lines.
 package collectconf
 
 import (
