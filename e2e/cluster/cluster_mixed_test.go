@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"testudo/internal/agents/db/wdb"
-	"testudo/internal/analysis/respond/block"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/layout"
 	"testudo/internal/lab/localcluster"
@@ -68,8 +67,9 @@ func checkMixedResponses(t *testing.T, f *localcluster.Cluster, isMasterUpgraded
 		if got := fmt.Sprint(out, err); !strings.Contains(got, want) {
 			return fmt.Sprintf("trust says %q, want %q", got, want)
 		}
+		shared := e2e.ReadFile(f.Master(), "etc/shared/default/merged.mg")
 		for _, n := range f.Nodes() {
-			if merged := e2e.ReadFile(n, "etc/shared/default/merged.mg"); strings.Contains(merged, block.CommandPrefix) != isMasterUpgraded {
+			if merged := e2e.ReadFile(n, "etc/shared/default/merged.mg"); merged != shared {
 				return n.Name + " gives its agents " + merged
 			}
 		}

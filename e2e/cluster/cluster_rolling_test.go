@@ -32,6 +32,8 @@ func TestPreviousRelease_RollingUpgrade(t *testing.T) {
 	first, second, third := u.f.Nodes()[0], u.f.Nodes()[1], u.f.Nodes()[2]
 	u.lead(first)
 	u.change("all nodes are old", second)
+	const agentsFiles = "etc/shared/default/merged.mg"
+	filesBefore := e2e.ReadFile(first, agentsFiles)
 
 	u.upgrade(second)
 	u.lead(first)
@@ -61,6 +63,9 @@ func TestPreviousRelease_RollingUpgrade(t *testing.T) {
 
 	u.enrolments.checkKeys(t, u.f)
 	e2e.WaitEqual(t, u.f, e2e.Patience)
+	if got := e2e.ReadFile(first, agentsFiles); got != filesBefore || got == "" {
+		t.Errorf("the agents' files have changed, so real agents would restart and skip lines:\n%s", got)
+	}
 	u.checkAlerts()
 	for _, n := range u.f.Nodes() {
 		check.Within(t, 2*e2e.Patience, func() string { return statusProblems(t, n) })

@@ -101,6 +101,7 @@ func (s *agentListener) open(b *base, db *database, events events, watch *refusa
 		pushing.Changes = db.watcher.Follow()
 	}
 	s.files = push.New(pushing)
+	blocks.SendFile = s.files.SendFile
 	host, err := os.Hostname()
 	if err != nil {
 		return fmt.Errorf("name of this machine: %w", err)

@@ -11,7 +11,6 @@ import (
 
 	"testudo/internal/agents/groups"
 	"testudo/internal/agents/link/listener"
-	"testudo/internal/analysis/respond/block"
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
@@ -61,7 +60,7 @@ func (s *analysis) addResponses(b *base, db *database, sender *outbox.Outbox, ro
 		Guard:          b.guard,
 		KnowsAllAgents: b.isMaster.Load,
 		Publish: func(lines string) {
-			if err := groups.WriteCommands(b.home, lines+block.CommandLines()); err != nil {
+			if err := groups.WriteCommands(b.home, lines); err != nil {
 				log.Warn("Can't write etc/shared/ar.conf, which agents need to accept active responses and restart requests.", "err", err)
 			}
 		},

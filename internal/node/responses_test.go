@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
-	"testudo/internal/analysis/respond/block"
 	"testudo/internal/analysis/respond/execd"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -124,7 +123,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	}
 	s.appendConf(m.cfg, sections)
 	check.Eventually(t, "the responses are in use", func() bool { return len(m.analysis.responses.Settings().Responses) == 4 })
-	if got := contentOf(m.cfg, "etc/shared/ar.conf"); !strings.HasSuffix(got, "exe - 0\nnote1 - note - 1\nnote2 - note - 2\nnote3 - note - 3\nnote4 - note - 4\n"+block.CommandLines()) {
+	if got := contentOf(m.cfg, "etc/shared/ar.conf"); !strings.HasSuffix(got, "exe - 0\nnote1 - note - 1\nnote2 - note - 2\nnote3 - note - 3\nnote4 - note - 4\n") {
 		t.Errorf("ar.conf:\n%s", got)
 	}
 	control, err := unixsock.Dial(t.Context(), filepath.Join(m.cfg.Home, "queue/sockets/analysis"), unixsock.LengthPrefix(), unixsock.Limits{})

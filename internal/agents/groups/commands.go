@@ -28,9 +28,9 @@ restart-wazuh0 - restart-wazuh.exe - 0
 // Every agent gets this file, and refuses any command that isn't listed in it.
 func WriteCommands(home confine.Dir, lines string) error {
 	name := path.Join(layout.SharedDir, arConf)
-	old, err := readIfExists(home, name)
+	old, err := ReadCommands(home)
 	if err != nil {
-		return fmt.Errorf("read the agents' commands: %w", err)
+		return err
 	}
 	previous, err := readIfExists(home, layout.GeneratedCommands)
 	if err != nil {
@@ -57,13 +57,13 @@ func WriteCommands(home confine.Dir, lines string) error {
 	return nil
 }
 
-// HasCommands reports whether etc/shared/ar.conf has the given lines, one after the other.
-func HasCommands(home confine.Dir, lines string) (bool, error) {
+// ReadCommands returns the content of etc/shared/ar.conf, or "" if there is no such file.
+func ReadCommands(home confine.Dir) (string, error) {
 	text, err := readIfExists(home, path.Join(layout.SharedDir, arConf))
 	if err != nil {
-		return false, fmt.Errorf("read the agents' commands: %w", err)
+		return "", fmt.Errorf("read the agents' commands: %w", err)
 	}
-	return strings.Contains(text, lines), nil
+	return text, nil
 }
 
 // readIfExists returns the content of a file, or "" if there is no such file.

@@ -22,6 +22,11 @@
 // as soon as one timeout can reach the block's end, or when two thirds of the timeout have passed. It
 // repeats an unanswered command after 10 s, and then less often, down to every five minutes.
 //
+// An agent runs only the commands in its ar.conf. Those for blocks aren't in the copy that comes with
+// its groups' files: a change of these files restarts every agent, which then skips the log lines of
+// those seconds. So a node sends the master's ar.conf with the lines for blocks ahead of its commands.
+// That also repairs a copy that an earlier transfer has left incomplete.
+//
 // # Proofs
 //
 // The proof of a block is the agent's line "Ended". The line "Aborted" only prolongs an earlier proof;

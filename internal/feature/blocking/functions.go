@@ -309,13 +309,8 @@ func (v *viewer) named(words []string) (map[agent.ID]string, error) {
 
 // checkRoom returns an error unless the agents can take a further block.
 func (m *Master) checkRoom(v *viewer, ip netip.Addr, hosts []*agentapi.Host) error {
-	hasCommands, err := m.HasCommands()
 	var why string
 	switch {
-	case err != nil:
-		return err
-	case !hasCommands:
-		why = "etc/shared/ar.conf on the master lacks the commands for it; Testudo writes them only while it analyses the events itself"
 	case len(v.active) >= maxActive:
 		why = fmt.Sprintf("%d blocks are active; lift some", maxActive)
 	case len(m.state.agentBlocks)+len(hosts) > maxAgentBlocks:

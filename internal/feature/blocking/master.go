@@ -34,9 +34,9 @@ type Config struct {
 	Tables  *ledger.Tables
 	Cluster *fanout.Cluster
 	Agents  Agents
-	// HasCommands reports whether the agents' ar.conf has block.CommandLines.
-	HasCommands func() (bool, error)
-	Log         *slog.Logger
+	// ReadCommands returns the master's block.CommandFile, which agents get with their groups' files.
+	ReadCommands func() (string, error)
+	Log          *slog.Logger
 }
 
 // Master is the master's end of the exchange. It is safe for concurrent use.

@@ -55,6 +55,21 @@ func TestBlock_LastsItsTimeWithoutAGap(t *testing.T) {
 	}
 }
 
+func TestBlock_WaitsForTheAgentsSharedFiles(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		m := w.machines[0]
+		m.isReceiving = true
+		id := w.block("1h")
+		w.pass(moment)
+		if m.commands > 0 {
+			t.Error("the agent has got a command without the file that lists it")
+		}
+		m.isReceiving = false
+		w.pass(time.Minute)
+		w.want(id, "active: 1 confirmed")
+	}, "web")
+}
+
 func TestBlock_NamesEachOutcome(t *testing.T) {
 	inWorld(t, func(t *testing.T, w *world) {
 		broken, mute, away, old, own := w.machines[1], w.machines[2], w.machines[3], w.machines[4], w.machines[5]
@@ -283,10 +298,6 @@ func TestAddBlock_Refuses(t *testing.T) {
 			if _, err := w.tryBlock(rbac.All(), r); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%+v: got %v, want %q", r, err, want)
 			}
-		}
-		w.master.HasCommands = func() (bool, error) { return false, nil }
-		if _, err := w.tryBlock(rbac.All(), block.Request{IP: intruder, All: true, Reason: "a"}); codeOf(err) != errcode.AddressNotBlocked {
-			t.Errorf("without the commands: %v", err)
 		}
 		if w.machines[0].commands > 0 || len(w.master.state.blocks) > 0 {
 			t.Error("a refused block has an effect")

@@ -56,7 +56,9 @@ type cursor struct {
 type question struct {
 	Agents   []agent.ID `json:"agents"` // the agents to watch until the next question
 	Commands []command  `json:"commands,omitempty"`
-	Saved    cursor     `json:"saved"` // the master has saved the reports up to here
+	// CommandFile is the block.CommandFile that an agent gets ahead of its commands.
+	CommandFile string `json:"command_file,omitempty"`
+	Saved       cursor `json:"saved"` // the master has saved the reports up to here
 }
 
 type answer struct {
@@ -90,9 +92,10 @@ type watched struct {
 // Node is one node's end of the exchange. It outlives the node's roles, so that a new master gets the reports
 // that the last one hasn't saved. It is safe for concurrent use.
 type Node struct {
-	// Port and Ask reach this node's agents. Set them before the node runs; they stay nil without such a port.
-	Port Port
-	Ask  func(ctx context.Context, id string, request []byte) ([]byte, error)
+	// Port, SendFile and Ask reach this node's agents. Set them before the node runs; they stay nil without such a port.
+	Port     Port
+	SendFile func(id agent.ID, name string, content []byte) error
+	Ask      func(ctx context.Context, id string, request []byte) ([]byte, error)
 
 	guard Guard
 	run   string
@@ -104,7 +107,7 @@ type Node struct {
 	dropped uint64 // the number of reports before those in reports
 }
 
-// NewNode returns a Node. The caller must call Run once it has set Port and Ask.
+// NewNode returns a Node. The caller must call Run once it has set Port, SendFile and Ask.
 func NewNode(guard Guard) *Node { return &Node{guard: guard, run: rand.Text()[:8]} }
 
 // Offer implements member.Exchange for a worker.
@@ -122,7 +125,7 @@ func (n *Node) answer(ctx context.Context, q question) (answer, error) {
 	n.dropSaved(q.Saved)
 	n.watch(q.Agents)
 	n.mu.Unlock()
-	if err := n.deliver(ctx, q.Commands); err != nil {
+	if err := n.deliver(ctx, q.Commands, []byte(q.CommandFile)); err != nil {
 		return answer{}, err
 	}
 
@@ -144,7 +147,7 @@ func (n *Node) answer(ctx context.Context, q question) (answer, error) {
 
 // deliver sends commands to agents. It reports those as refused that would block an agent's own address, which
 // only the agent's node knows for sure.
-func (n *Node) deliver(ctx context.Context, commands []command) error {
+func (n *Node) deliver(ctx context.Context, commands []command, commandFile []byte) error {
 	targets := map[netip.Addr][]agent.ID{}
 	for _, c := range commands {
 		if c.Timeout != block.LiftTimeout {
@@ -164,11 +167,28 @@ func (n *Node) deliver(ctx context.Context, commands []command) error {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	allowed := map[agent.ID][]command{}
 	for _, c := range commands {
 		if why := refusals[agentAddress{c.Agent, c.IP}]; why != "" {
 			n.keep(c.Agent, block.Report{IP: c.IP, Result: block.Refused, Tag: c.Tag, Detail: why})
 		} else {
-			_ = n.Port.Send(c.Agent.String(), c.Message()) // the master repeats a command without an answer
+			allowed[c.Agent] = append(allowed[c.Agent], c)
+		}
+	}
+	for id, commands := range allowed {
+		_ = n.send(id, commands, commandFile) // the master repeats a command without an answer
+	}
+	return nil
+}
+
+// send gives an agent the file that lists its commands, and then the commands.
+func (n *Node) send(id agent.ID, commands []command, commandFile []byte) error {
+	if err := n.SendFile(id, block.CommandFile, commandFile); err != nil {
+		return err
+	}
+	for _, c := range commands {
+		if err := n.Port.Send(id.String(), c.Message()); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -35,6 +35,8 @@ type fleet struct {
 	sessions map[agent.ID]string   // of the watched agents that are connected
 	gaps     map[string]fanout.Gap // by node
 	portless map[string]bool       // the nodes whose agents connect to another program
+
+	commandFile string // the block.CommandFile for agents that get commands
 }
 
 // whyUnable returns why an agent can't get a block of the address, or "".
@@ -62,7 +64,11 @@ func (m *Master) round(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	f := &fleet{hosts: hosts, byID: make(map[agent.ID]*agentapi.Host, len(hosts))}
+	commandFile, err := m.ReadCommands()
+	if err != nil {
+		return err
+	}
+	f := &fleet{commandFile: block.WithCommands(commandFile), hosts: hosts, byID: make(map[agent.ID]*agentapi.Host, len(hosts))}
 	for i := range hosts {
 		f.byID[hosts[i].ID] = &hosts[i]
 	}
@@ -103,8 +109,11 @@ func wallTime() time.Time { return time.Now().UTC().Truncate(time.Millisecond) }
 func (m *Master) ask(ctx context.Context, f *fleet, commands map[string][]command) (map[string]answer, []fanout.Gap) {
 	questions := map[string]question{}
 	for node, ids := range f.watched {
-		if commands == nil || commands[node] != nil {
-			questions[node] = question{Agents: ids, Commands: commands[node], Saved: m.saved[node]}
+		switch {
+		case commands == nil:
+			questions[node] = question{Agents: ids, Saved: m.saved[node]}
+		case commands[node] != nil:
+			questions[node] = question{Agents: ids, Commands: commands[node], CommandFile: f.commandFile, Saved: m.saved[node]}
 		}
 	}
 	own := questions[m.Cluster.Self]

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/listener"
+	"testudo/internal/agents/link/push"
 	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/call/dapi"
 	"testudo/internal/api/call/rbac"
@@ -36,17 +37,19 @@ type entry struct {
 
 // machine models an agent as the comment of package block describes it.
 type machine struct {
-	host      agentapi.Host
-	link      uint64 // 0 while it is disconnected
-	start     int    // of its log collector
-	entries   map[string]entry
-	lines     []string // not yet sent
-	commands  int
-	own       string // its own address
-	isBroken  bool   // it lacks iptables
-	isBusy    bool   // it answers no request
-	isMute    bool   // it doesn't collect active-responses.log
-	offenders bool   // it has <repeated_offenders>
+	host        agentapi.Host
+	link        uint64 // 0 while it is disconnected
+	start       int    // of its log collector
+	entries     map[string]entry
+	lines       []string // not yet sent
+	commands    int
+	arConf      string
+	own         string // its own address
+	isBroken    bool   // it lacks iptables
+	isBusy      bool   // it answers no request
+	isMute      bool   // it doesn't collect active-responses.log
+	isReceiving bool   // its merged.mg is on the way
+	offenders   bool   // it has <repeated_offenders>
 }
 
 func (m *machine) log(command, ip string, tag uint32, end string) {
@@ -77,6 +80,7 @@ func (m *machine) run(ip string, timeout time.Duration, tag uint32) {
 func (m *machine) reload() {
 	clear(m.entries)
 	m.start++
+	m.arConf = responseLine
 }
 
 func (m *machine) blocks(ip string) bool { return m.entries[ip].isRule }
@@ -100,7 +104,9 @@ func newWorld(t testing.TB, groups ...string) *world {
 	t.Cleanup(func() { home.Close() })
 	w := &world{t: t, home: home, protected: map[string]string{}}
 	w.node = NewNode(w)
-	w.node.Port, w.node.Ask = w, w.ask
+	w.node.Port = w
+	w.node.SendFile = w.sendFile
+	w.node.Ask = w.ask
 	for _, group := range groups {
 		w.enrol(group)
 	}
@@ -111,12 +117,12 @@ func newWorld(t testing.TB, groups ...string) *world {
 // failOver replaces the master with one that has only the table.
 func (w *world) failOver() {
 	w.master = NewMaster(Config{
-		Node:        w.node,
-		Tables:      ledgertest.Master(w.home, nil),
-		Cluster:     &fanout.Cluster{Self: "a"},
-		Agents:      w,
-		HasCommands: func() (bool, error) { return true, nil },
-		Log:         slog.New(slog.DiscardHandler),
+		Node:         w.node,
+		Tables:       ledgertest.Master(w.home, nil),
+		Cluster:      &fanout.Cluster{Self: "a"},
+		Agents:       w,
+		ReadCommands: func() (string, error) { return responseLine, nil },
+		Log:          slog.New(slog.DiscardHandler),
 	})
 }
 
@@ -174,6 +180,18 @@ func (w *world) ask(_ context.Context, id string, _ []byte) ([]byte, error) {
 	return fmt.Appendf(nil, `{"error":0,"data":{"global":{"start":"%d","files":[`, w.machine(id).start), nil
 }
 
+// responseLine is the master's ar.conf. It has no line end, as after an edit by hand.
+const responseLine = "note600 - note - 600"
+
+func (w *world) sendFile(id agent.ID, _ string, content []byte) error {
+	m := w.machines[id-1]
+	if m.isReceiving {
+		return push.ErrBusy
+	}
+	m.arConf = string(content)
+	return nil
+}
+
 func (w *world) Send(id string, message []byte) error {
 	var c struct {
 		Command    string
@@ -186,11 +204,11 @@ func (w *world) Send(id string, message []byte) error {
 	}
 	check.Must(w.t, json.Unmarshal([]byte(strings.TrimPrefix(string(message), "#!-execd ")), &c))
 	seconds := strings.TrimPrefix(c.Command, block.CommandPrefix)
-	if !strings.Contains(block.CommandLines(), c.Command+" - firewall-drop - "+seconds+"\n") {
-		w.t.Errorf("ar.conf lacks %s", c.Command)
+	m := w.machine(id)
+	if !strings.HasPrefix(m.arConf, responseLine) || !strings.Contains(m.arConf, "\n"+c.Command+" - firewall-drop - "+seconds+"\n") {
+		w.t.Errorf("ar.conf lacks the response, or %s:\n%s", c.Command, m.arConf)
 	}
 	timeout, _ := time.ParseDuration(seconds + "s")
-	m := w.machine(id)
 	m.commands++
 	m.run(c.Parameters.Alert.Data.SrcIP, timeout, c.Parameters.Alert.Tag)
 	return nil

@@ -31,7 +31,7 @@ func (l *link) handle(m envelope.Message) error {
 	case "up":
 		l.push = newPush(string(rest))
 	case "close":
-		if sums := l.push.sums(); sums != nil {
+		if sums := l.push.applyTo(l.a.shared.Load()); sums != nil {
 			l.a.shared.Store(sums)
 		}
 		l.push = nil

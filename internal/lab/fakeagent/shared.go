@@ -5,9 +5,11 @@ import (
 	"crypto/md5" //nolint:gosec // the protocol requires MD5
 	"encoding/hex"
 	"hash"
+	"math"
 	"strconv"
 	"strings"
 
+	"testudo/internal/analysis/respond/block"
 	"testudo/internal/installation/layout"
 )
 
@@ -15,7 +17,7 @@ import (
 type sharedSums struct {
 	merged   string // sum of merged.mg, the bundle of shared files; "x" if there is none
 	config   string // sum of the agent.conf inside it; "" if there is none
-	commands string // the ar.conf inside it
+	commands string // the ar.conf inside it, or one that has come later
 }
 
 // sumsOf returns the sums of a merged.mg with the given content, which is nil if there is no such file.
@@ -47,7 +49,12 @@ type push struct {
 // NAME" and a newline.
 func newPush(text string) *push {
 	sum, name, _ := strings.Cut(strings.TrimPrefix(strings.TrimSuffix(text, "\n"), "file "), " ")
-	return &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // the protocol prescribes this hash
+	p := &push{name: name, sum: sum, whole: md5.New()} //nolint:gosec // the protocol prescribes this hash
+	if name == block.CommandFile {                     // the whole file is one part
+		p.part = name
+		p.left = math.MaxInt
+	}
+	return p
 }
 
 // Limits of what a push buffers, in bytes.
@@ -64,7 +71,7 @@ func (p *push) add(content []byte) {
 			switch p.part {
 			case "agent.conf":
 				_, _ = p.config.Write(content[:n])
-			case "ar.conf":
+			case block.CommandFile:
 				p.commands = append(p.commands, content[:min(n, maxCommands-len(p.commands))]...)
 			}
 			p.left -= n
@@ -96,13 +103,19 @@ func (p *push) startPart(header string) {
 	}
 }
 
-// sums returns the checksums of the received file. It returns nil if p is nil, or if
-// the file isn't merged.mg or is corrupt.
-func (p *push) sums() *sharedSums {
-	if p == nil || p.name != layout.MergedName || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
+// applyTo returns the agent's sums once it has stored the received file. It returns nil if p is nil, or if
+// the file is corrupt, or neither merged.mg nor ar.conf.
+func (p *push) applyTo(before *sharedSums) *sharedSums {
+	if p == nil || hex.EncodeToString(p.whole.Sum(nil)) != p.sum {
 		return nil
 	}
-	return p.currentSums()
+	switch p.name {
+	case layout.MergedName:
+		return p.currentSums()
+	case block.CommandFile:
+		return &sharedSums{merged: before.merged, config: before.config, commands: string(p.commands)}
+	}
+	return nil
 }
 
 // currentSums returns the checksums of the content so far.

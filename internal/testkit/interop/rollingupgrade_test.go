@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"testudo/internal/testkit/check"
@@ -39,6 +38,12 @@ func TestLostLines_UpgradeFromPreviousRelease(t *testing.T) {
 	c.master.waitForVoters(3)
 	c.waitEqual()
 	x.startSending(c.master.enrolPort, c.workers[0].agentPort, c.workers[1].agentPort, c.master.agentPort)
+	check.Within(t, agentTimeout, func() string {
+		if x.agent.read(shared+"merged.mg") != c.master.read(shared+"default/merged.mg") {
+			return "the agent lacks its group's files"
+		}
+		return ""
+	})
 
 	c.program = current
 	for _, n := range []*node{c.workers[0], c.workers[1], c.master} {
@@ -48,7 +53,13 @@ func TestLostLines_UpgradeFromPreviousRelease(t *testing.T) {
 		n.waitForVoters(3)
 		n.testudo("", "status", "--wait", waitTimeout.String())
 	}
-	x.awaitFilesOf(waitForMaster(c.nodes()))
+	// Other shared files would restart the agent, which then skips some lines.
+	want := x.agent.read(shared + "merged.mg")
+	for _, n := range c.nodes() {
+		if got := n.read(shared + "default/merged.mg"); got != want {
+			t.Errorf("%s has these files for the agent:\n%s\nwant:\n%s", n, got, want)
+		}
+	}
 	if lost, doubled := x.finish(); lost > 0 || doubled > 0 {
 		t.Error("want no lost and no doubled line")
 	}
@@ -64,15 +75,4 @@ func (n *node) install(input, verb string, port int, flags ...string) {
 		"--agent-port", fmt.Sprint(n.agentPort), "--api-port", "0", "--metrics", "off", "--no-local-logs",
 	}
 	n.testudo(input, append(args, flags...)...)
-}
-
-// awaitFilesOf waits until the agent has the commands for blocks, which only an upgraded master gives it.
-func (x *lineTrial) awaitFilesOf(master *node) {
-	check.Within(x.t, agentTimeout, func() string {
-		want := master.read(shared + "ar.conf")
-		if !strings.Contains(want, "block") || x.agent.read(shared+"ar.conf") != want {
-			return "the agent lacks the commands of the upgraded master:\n" + want
-		}
-		return ""
-	})
 }

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/agents/link/traffic"
 	"testudo/internal/files/filetree"
 	"testudo/internal/installation/agent"
+	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
@@ -34,6 +35,8 @@ type Sender interface {
 	// Reply sends a message to an agent, over the connection described by the Peer. It
 	// returns listener.ErrQueueFull if the agent's send queue is full.
 	Reply(to listener.Peer, message []byte) error
+	// Send is like Reply, over the agent's latest connection.
+	Send(id string, message []byte) error
 }
 
 // Config configures a Pusher. Zero values select the defaults.
@@ -242,7 +245,7 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 	defer file.Close()
 	j.sum = sum
 	p.log.Debug(fmt.Sprintf("Sending file '%s/merged.mg' to agent '%s'.", j.groups, j.to.ID))
-	if err := p.sendMessage(ctx, j, fmt.Appendf(nil, "#!-up file %s merged.mg\n", sum)); err != nil {
+	if err := p.sendMessage(ctx, j, fileHeader(sum, layout.MergedName)); err != nil {
 		return err
 	}
 	piece := make([]byte, pieceSize)
@@ -261,7 +264,7 @@ func (p *Pusher) send(ctx context.Context, j *job) error {
 			p.yield(ctx, udpPause)
 		}
 	}
-	return p.sendMessage(ctx, j, []byte("#!-close file "))
+	return p.sendMessage(ctx, j, []byte(fileEnd))
 }
 
 // sendMessage sends one message, retrying with backoff while the agent's queue is full.

@@ -4,9 +4,11 @@ import (
 	"context"
 	"crypto/md5"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +20,7 @@ import (
 
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/installation/agent"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -45,6 +48,10 @@ func (l *fakeSender) Reply(to listener.Peer, message []byte) error {
 		delete(l.open, to.ID)
 	}
 	return nil
+}
+
+func (l *fakeSender) Send(id string, message []byte) error {
+	return l.Reply(listener.Peer{ID: id}, message)
 }
 
 func (l *fakeSender) take(id string) []string {
@@ -242,6 +249,26 @@ func TestPush_Bounds(t *testing.T) {
 		}
 		if line.maxOpen > 2 {
 			t.Errorf("%d agents were served at a time, want 2", line.maxOpen)
+		}
+	})
+}
+
+func TestSendFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, line, _ := start(t, map[string]string{defaultFile: "x"})
+		piece := strings.Repeat("a", pieceSize)
+		check.Must(t, p.SendFile(1, "ar.conf", []byte(piece+"b")))
+		want := []string{"#!-up file " + sumOf(piece+"b") + " ar.conf\n", piece, "b", "#!-close file "}
+		if got := line.take("001"); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+
+		line.set("001", listener.ErrQueueFull)
+		p.Push(peer(1), "default")
+		synctest.Wait()
+		line.set("001", nil)
+		if err := p.SendFile(1, "ar.conf", nil); !errors.Is(err, ErrBusy) {
+			t.Errorf("during a push: %v", err)
 		}
 	})
 }

@@ -26,9 +26,16 @@ func commandName(timeout time.Duration) string {
 	return fmt.Sprintf("%s%d", CommandPrefix, timeout/time.Second)
 }
 
-// CommandLines returns the lines that ar.conf needs.
-func CommandLines() string {
+// CommandFile is the name of the agents' list of commands, in their shared directory.
+const CommandFile = "ar.conf"
+
+// WithCommands returns the text of a CommandFile with the lines that blocks need. They come last, so
+// that they take no response's place among an agent's 64 names.
+func WithCommands(text string) string {
 	var lines strings.Builder
+	for line := range strings.Lines(text) {
+		lines.WriteString(strings.TrimSuffix(line, "\n") + "\n")
+	}
 	for _, timeout := range append([]time.Duration{LiftTimeout}, Timeouts...) {
 		for _, program := range programs {
 			fmt.Fprintf(&lines, "%s - %s - %d\n", commandName(timeout), program, timeout/time.Second)

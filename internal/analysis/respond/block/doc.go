@@ -8,7 +8,7 @@
 // and 4.14.7:
 //
 //   - It takes a command's timeout from the command's line in ar.conf; "!NAME" has none. It has room
-//     for 64 names, and reads the file again for an unknown one. So every home has just nine names,
+//     for 64 names, and reads the file again for an unknown one. So blocks have just nine names,
 //     from testudo-block1 to testudo-block86400.
 //   - Of two lines with one name, it takes the program that exists. So each name has a line for
 //     firewall-drop and one for netsh.exe.
