@@ -149,7 +149,7 @@ func (s *Spool) Maintain() {
 	}
 	s.syncFailures.Fail(s.o.Log, slog.LevelError, "Can't write events and alerts to disk; a power failure would lose them.", slog.Any("err", err))
 	s.o.Health.Raise(notSynced, "Can't write events and alerts to disk: "+err.Error(),
-		"Check the disk and the kernel's log. Senders over HTTP have to repeat the batches that can't be written.")
+		"Check the disk and the kernel's log. Until the disk works, a restart of the node can lose the latest alerts. Senders over HTTP have to repeat the batches that can't be written.")
 }
 
 // trim deletes the files of retired segments and of surplus empty ones, and returns these

@@ -19,7 +19,7 @@ const Reason = "its disk hangs"
 
 // Remedy is the advice for the operator.
 const Remedy = "Check that volume and the kernel's log on its machine, and thaw it if a snapshot has frozen it. " +
-	"The node recovers by itself when the disk returns; a restart doesn't help."
+	"The node recovers by itself when the disk returns. Don't restart it: that would lose the events that it holds in memory."
 
 // Condition means that a write to one of the node's file systems hasn't returned for 12 s
 // (docs/reference/disk.md#a-disk-that-hangs).

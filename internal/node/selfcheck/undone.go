@@ -16,7 +16,7 @@ var (
 		Title:    "A local edit of the cluster's files was undone",
 	}
 	// settingsRestored means that the node has replaced broken settings with its last good ones when it
-	// started (docs/reference/configuration.md#a-broken-change).
+	// started (docs/reference/configuration.md#last-good-settings).
 	settingsRestored = status.Declaration{
 		Name:     "settings-restored",
 		Severity: status.Warning,
