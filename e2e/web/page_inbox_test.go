@@ -28,7 +28,10 @@ const (
 	shopInbox   = "/page/alerts?state=open&query=rule:100100..100102"
 )
 
-var ticketField = regexp.MustCompile(`name="ticket" value="([^"]*)"`)
+var (
+	ticketField    = regexp.MustCompile(`name="ticket" value="([^"]*)"`)
+	incidentButton = regexp.MustCompile(`name="only" value="([^"]*)">Close the incident`)
+)
 
 func ticketsIn(v view) (tickets []string) {
 	for _, m := range ticketField.FindAllStringSubmatch(v.html, -1) {
@@ -110,8 +113,15 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	if incident.Kind != alertsearch.IncidentRow || len(incident.Steps) != 2 || len(incident.Tickets) != 1 {
 		t.Fatalf("the first row is %+v", incident)
 	}
-	rows := analyst.get("/page/alerts")
-	closed := analyst.post(rows, "/page/inbox/close", url.Values{"only": incident.Tickets, "rows": {"1"}, "reason": {"Expected"}})
+	wantIn(t, analyst.get(list.link("Break-in")).text(), "If this alert is part of an incident", "Close 1 alert")
+	opened := analyst.get(analyst.get("/page/alerts").link(incident.Title))
+	wantIn(t, opened.text(), "Close the incident (2 alerts) Close only this group (1 alert)")
+	button := incidentButton.FindStringSubmatch(opened.html)
+	if button == nil {
+		t.Fatal("no button closes the incident")
+	}
+	closed := analyst.post(opened, "/page/inbox/close",
+		url.Values{"ticket": ticketsIn(opened), "only": button[1:], "rows": {"1"}, "reason": {"Expected"}})
 	wantIn(t, closed.text(), "You closed 2 alerts.", "!Break-in", "!Unseen", "Rule 77")
 	wantIn(t, analyst.get("/page/alerts?state=closed").text(), "Incident Closed")
 }

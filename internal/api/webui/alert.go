@@ -54,6 +54,7 @@ func (h *Handler) alert(r *request) (content, error) {
 	}
 	if !page.IsUpdate && !a.Position.Archive {
 		page.Thread = h.threadOf(r, f, &a.Row)
+		page.Thread.addIncident(page.List, &a.Row)
 	}
 	if !page.IsUpdate && a.Rule != 0 {
 		page.Rule, page.Explanation = h.ruleSource(r, a.Rule), h.explainAlert(r, a.JSON)

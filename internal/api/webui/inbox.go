@@ -86,6 +86,26 @@ type groupThread struct {
 	History    inbox.History
 	Form       *inboxForm // nil if the user can't act
 	Failure    string
+
+	Incident        *inboxRow // the alert's open incident in the list beside it; may be nil
+	MayHaveIncident bool      // the alert is high, and that list doesn't show incidents
+}
+
+// addIncident lets the form close the whole incident of an alert. Closing only a high alert dissolves
+// its incident, and the intruder's other steps then look harmless.
+func (t *groupThread) addIncident(beside *alertList, a *alertsearch.Row) {
+	if t.Form == nil {
+		return
+	}
+	t.MayHaveIncident = beside.Folded == nil && a.Level >= alertsearch.High
+	for _, row := range beside.InboxRows() {
+		mayClose := len(row.Tickets) > 0 && row.Standing.Open > 0
+		if row.IsIncident() && mayClose && row.Has(a) {
+			t.Incident = &row
+			t.Form.HasRows = true
+			return
+		}
+	}
 }
 
 // threadOf returns the group of an alert within a view, whose period it widens to include the alert.

@@ -137,6 +137,10 @@ func TestFold_ClosingCoversExactlyTheRow(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 
+		if !rows[0].Has(&rows[0].Lead) || rows[0].Has(&rows[1].Lead) {
+			t.Error("the incident must have its own alert, but not a later one of the same group")
+		}
+
 		w.actOnRow(inbox.Close, &rows[1]) // its alerts lie on both sides of the incident
 		w.wantRows(admin, inbox.Open, incident+"; rule 30@2*1; rule 40@2*1")
 		w.actOnRow(inbox.Reopen, &rows[1])

@@ -73,6 +73,14 @@ type Outlier struct {
 // IsHigh reports whether the row has a high alert.
 func (r *InboxRow) IsHigh() bool { return r.Level >= High }
 
+// Has reports whether an alert has the rule and host of one of the row's steps, and lies in that step's period.
+func (r *InboxRow) Has(a *Row) bool {
+	return slices.ContainsFunc(r.Steps, func(s Step) bool {
+		isSameHost := s.Agent == a.Agent && (a.Agent != agent.Manager || s.Host == a.AgentName)
+		return s.Rule == a.Rule && isSameHost && !a.Time.Before(s.First) && !a.Time.After(s.Last)
+	})
+}
+
 // OutsideAddresses returns the public ones among r.Addresses.
 func (r *InboxRow) OutsideAddresses() []string {
 	return slices.DeleteFunc(slices.Clone(r.Addresses), func(text string) bool {
