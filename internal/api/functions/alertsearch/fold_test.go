@@ -379,6 +379,12 @@ func TestTitleOf(t *testing.T) {
 		"User ann was created. (Others may differ.)": {"User ann was created.", ""},
 		"User ann (and others) was created.":         {"User ann was created.", "User bob was created.", ""},
 		"Rule 7":                                     {""},
+
+		"File /etc/gshadow (and /etc/ssh/sshd_config and 2 others)": {
+			"File /etc/group", "File /etc/gshadow", "File /etc/passwd", "File /etc/ssh/sshd_config",
+		},
+		"File /a (and /etc/passwd and /etc/sudoers)":       {"File /a", "File /a", "File /etc/passwd", "File /etc/sudoers"},
+		"File /ssh1 (and /ssh2, /ssh3, /ssh4 and 1 other)": {"File /ssh1", "File /ssh2", "File /ssh3", "File /ssh4", "File /ssh5"},
 	} {
 		p := &piece{Rule: 7, Content: &content{Texts: map[string]int{}}, listed: len(texts)}
 		for _, text := range texts {

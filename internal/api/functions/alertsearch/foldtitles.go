@@ -24,6 +24,9 @@ var topicTitles = map[alerttopic.Topic]string{
 // MaxOutliers bounds InboxRow.Outlier.
 const MaxOutliers = 200
 
+// maxFurtherSensitive bounds the sensitive values that a title names after its first value.
+const maxFurtherSensitive = 3
+
 // wording holds the descriptions of one rule: the words at their start and end that all share, and the
 // values between them.
 type wording struct {
@@ -104,24 +107,62 @@ func (rb *rowBuilder) titleOf(pieces ...*piece) string {
 	}
 	w := wordingOf(texts)
 	first, second := w.values[texts[0]], w.values[texts[1]]
-	others := strconv.Itoa(len(texts)-1) + " others"
 	areOnlyTwo := len(texts) == 2 && unread == 0
 	shareWords := w.start != "" || strings.TrimSuffix(w.end, ".") != ""
+	var named []string
+	if len(pieces) == 1 && shareWords {
+		named = w.furtherSensitive(texts)
+	}
+	others := listOthers(named, len(texts)-1-len(named), unread > 0)
 	switch {
 	case areOnlyTwo && shareWords:
 		others = second
 	case areOnlyTwo:
 		return texts[0] + " · " + texts[1]
-	case len(texts) == 2:
-		others = "others"
-	case unread > 0:
-		others = "at least " + others
 	}
 	first, hasComma := strings.CutSuffix(first, ",")
 	if hasComma {
 		return w.start + first + " (and " + strings.TrimSuffix(others, ",") + ")," + w.end
 	}
 	return w.start + first + " (and " + others + ")" + w.end
+}
+
+// furtherSensitive returns the sensitive values that a title names after that of texts[0]. One new account
+// changes several files, so one of these stands for all.
+func (w wording) furtherSensitive(texts []string) (values []string) {
+	hasAccountFile := isAccountFile(w.values[texts[0]])
+	for _, text := range texts[1:] {
+		value := w.values[text]
+		isRepeated := hasAccountFile && isAccountFile(value)
+		if IsSensitive(value) && !isRepeated && len(values) < maxFurtherSensitive {
+			values = append(values, value)
+			hasAccountFile = hasAccountFile || isAccountFile(value)
+		}
+	}
+	return values
+}
+
+func isAccountFile(path string) bool {
+	return strings.HasPrefix(path, "/etc/passwd") || strings.HasPrefix(path, "/etc/shadow") || strings.HasPrefix(path, "/etc/gshadow")
+}
+
+// listOthers names some values and counts the unnamed ones: "a, b and 3 others".
+func listOthers(named []string, unnamed int, mayBeMore bool) string {
+	switch {
+	case mayBeMore && unnamed <= 1:
+		named = append(named, "others")
+	case mayBeMore:
+		named = append(named, "at least "+strconv.Itoa(unnamed)+" others")
+	case unnamed == 1:
+		named = append(named, "1 other")
+	case unnamed > 1:
+		named = append(named, strconv.Itoa(unnamed)+" others")
+	}
+	last := len(named) - 1
+	if last == 0 {
+		return named[0]
+	}
+	return strings.Join(named[:last], ", ") + " and " + named[last]
 }
 
 // outliersIn returns the values that only one host of a row has, and the number of alerts that weren't
