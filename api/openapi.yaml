@@ -12480,7 +12480,7 @@ components:
         whole_group: {description: The row holds exactly one whole group., type: boolean}
         hosts: {type: array, items: {type: string}}
         addresses: {description: The source addresses of its high alerts., type: array, items: {type: string}}
-        accounts: {description: "The accounts of an incident or of high alerts, without built-in ones such as `root`.", type: array, items: {type: string}}
+        accounts: {description: "The accounts of an incident or of high alerts. Built-in ones such as `root` appear only for a high login.", type: array, items: {type: string}}
         outliers: {description: Up to 200 values that only one of its hosts has., type: array, items: {$ref: "#/components/schemas/InboxOutlier"}}
         uncompared: {description: The number of alerts whose values `outliers` may lack., type: integer}
         steps: {description: An incident's are in the order of time., type: array, items: {$ref: "#/components/schemas/InboxStep"}}

@@ -1495,7 +1495,7 @@ type InboxRequest struct {
 
 // InboxRow An incident, or a rule or a family of rules on all their hosts.
 type InboxRow struct {
-	// Accounts The accounts of an incident or of high alerts, without built-in ones such as `root`.
+	// Accounts The accounts of an incident or of high alerts. Built-in ones such as `root` appear only for a high login.
 	Accounts []string `json:"accounts"`
 
 	// Addresses The source addresses of its high alerts.

@@ -235,6 +235,18 @@ func TestFold_FollowsTheIntruder(t *testing.T) {
 	}
 }
 
+func TestFold_NamesRootOnlyForItsLogin(t *testing.T) {
+	w := newInboxWorld(t, "a")
+	w.nodes[0].happen(2,
+		happening{rule: 20, level: 12, host: 1, account: "root", technique: validAccounts},
+		happening{rule: 21, level: 8, host: 1, account: "daemon"},
+		happening{rule: 22, level: 12, host: 2, account: "root"})
+	rows := w.wantRows(admin, inbox.Open, "incident 21@1*1 20@1*1; rule 22@2*1")
+	if got := fmt.Sprint(rows[0].Accounts, rows[1].Accounts); got != "[root] []" {
+		t.Errorf("got the accounts %s", got)
+	}
+}
+
 func TestFold_UserOfSomeAgents(t *testing.T) {
 	w := newInboxWorld(t, "a", "b")
 	breakIn(w)

@@ -37,7 +37,7 @@ type InboxRow struct {
 	Rules     []int
 	Hosts     []string // an incident's in the order of its steps; otherwise those with the most alerts first
 	Addresses []string // those of the high alerts
-	Accounts  []string // without built-in ones such as root
+	Accounts  []string // built-in ones such as root only if a high alert reports their login
 
 	Steps   []Step    // an incident's in the order of time; otherwise the newest first
 	Outlier []Outlier // the most striking first

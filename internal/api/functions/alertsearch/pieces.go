@@ -99,6 +99,9 @@ func briefOf(row *Row) *brief {
 	if !strings.Contains(row.JSON, echoWord) { // its data can be that of another agent
 		b.hint = row.Hint
 		b.parties = appendParties(nil, values)
+		if b.isLogin && row.Level >= High { // root links no alerts, but the row must say which account was entered
+			b.parties = appendBuiltInAccounts(b.parties, values)
+		}
 		b.parties = b.parties[:min(len(b.parties), maxGroupParties)]
 	}
 	if row.Level >= High {

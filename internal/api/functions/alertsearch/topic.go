@@ -83,6 +83,17 @@ func appendParties(list []party, values []alertquery.Value) []party {
 	return list
 }
 
+// appendBuiltInAccounts appends the accounts of builtInAccounts among some values, unless list has them.
+func appendBuiltInAccounts(list []party, values []alertquery.Value) []party {
+	for i := range values {
+		p, _ := partyOf(&values[i])
+		if p.IsAccount && slices.Contains(builtInAccounts, p.Name) && !slices.Contains(list, p) {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
 func partyOf(v *alertquery.Value) (party, bool) {
 	name := string(appendPartyName(nil, v))
 	if v.Field.Column() == alertquery.Addresses {
