@@ -386,6 +386,8 @@ func TestTitleOf(t *testing.T) {
 	for want, texts := range map[string][]string{
 		"User ann (and bob) was created.":            {"User ann was created.", "User bob was created."},
 		"Attack from 192.0.2.1 (and 2 others).":      {"Attack from 192.0.2.1.", "Attack from 192.0.2.2.", "Attack from 192.0.2.3."},
+		"A feed is old (debian and kev)":             {"A feed is old (debian)", "A feed is old (kev)"},
+		"A feed is old (a and 2 others)":             {"A feed is old (a)", "A feed is old (b)", "A feed is old (c)"},
 		"From a (and b), a scan.":                    {"From a, a scan.", "From b, a scan."},
 		"a is down · b has no disk":                  {"a is down", "b has no disk"},
 		"User ann was created. (Others may differ.)": {"User ann was created.", ""},

@@ -120,11 +120,25 @@ func (rb *rowBuilder) titleOf(pieces ...*piece) string {
 	case areOnlyTwo:
 		return texts[0] + " · " + texts[1]
 	}
+	if isInBrackets(first) {
+		return w.start + strings.TrimSuffix(first, ")") + " and " + withoutBrackets(others) + ")" + w.end
+	}
 	first, hasComma := strings.CutSuffix(first, ",")
 	if hasComma {
 		return w.start + first + " (and " + strings.TrimSuffix(others, ",") + ")," + w.end
 	}
 	return w.start + first + " (and " + others + ")" + w.end
+}
+
+func isInBrackets(value string) bool {
+	return strings.HasPrefix(value, "(") && strings.IndexByte(value, ')') == len(value)-1
+}
+
+func withoutBrackets(value string) string {
+	if isInBrackets(value) {
+		return value[1 : len(value)-1]
+	}
+	return value
 }
 
 // furtherSensitive returns the sensitive values that a title names after that of texts[0]. One new account
