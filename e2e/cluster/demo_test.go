@@ -125,7 +125,7 @@ func TestDemo_Once(t *testing.T) {
 		t.Errorf("a time is missing in %+v", r)
 	}
 	shown.wait(t, `(?s)ALERT at node1, level 10, rule 5763.*is the new master.*100 events sent, 100 alerts found`)
-	shown.wait(t, `(?s)A made-up week.*got in as deploy on web-01.*level 12, rule 40112.*first thing to patch.*half blind`)
+	shown.wait(t, `(?s)A made-up week.*got in as deploy on web-01.*level 12, rule 40112.*first thing to patch.*has blind spots`)
 	if w := r.Week; w.Hosts != 26 || w.Alerts < 1000 || w.Intruder == "" {
 		t.Errorf("week: %+v", w)
 	}

@@ -75,7 +75,7 @@ func TestSlowSearch_CancelAndContinue(t *testing.T) {
 func TestSlowSearch_OverviewContinuesItAndThenWaits(t *testing.T) {
 	t.Parallel()
 	v := withSlowNode(t)
-	page := v.get("/").expect(200, "The alerts are still being searched.", "Open alerts 0+", "The search goes on.", "!No high alert")
+	page := v.get("/").expect(200, "The alerts are still being searched.", "Open alerts None found", "The search goes on.", "!No high alert")
 	for range 5 {
 		if strings.Contains(page.html, "data-searching") {
 			page = v.get("/")

@@ -28,7 +28,8 @@ type cardItem struct {
 	Note string
 }
 
-// setValue shows n, with a "+" if it may be too low. Only a complete 0 is good. Call it after setting Lacks.
+// setValue shows n. If it may be too low, it gets a "+", and 0 becomes "None found". Only a complete 0 is
+// good. Call it after setting Lacks.
 func (c *figureCard) setValue(n int, t tone) {
 	c.Value = number(n)
 	c.Tone = t
@@ -41,6 +42,7 @@ func (c *figureCard) setValue(n int, t tone) {
 		c.Tone = good
 	case n == 0:
 		c.Tone = off
+		c.Value = "None found"
 	}
 }
 
@@ -85,7 +87,7 @@ func alertsCard(o *openAlerts, daily *trendChart) figureCard {
 func (p postureAnswer) cards(offersFeeds bool) []figureCard {
 	cves := figureCard{link: link{"Exploited CVEs", prefix + "vulnerabilities"}}
 	checks := figureCard{link: link{"Failing checks", prefix + "fleet/checks"}}
-	sight := figureCard{link: link{"Silent or half blind", coveragePath}}
+	sight := figureCard{link: link{"Not fully watched", coveragePath}}
 	if p.Summary == nil {
 		cves.setUnknown(p.Failure)
 		checks.setUnknown(p.Failure)

@@ -73,7 +73,7 @@ func (s safety) concerns() (all []concern) {
 		waiting = "The inbox has " + count(o.rows-o.highRows, "further row", "further rows")
 	}
 	if len(o.otherHosts) > 0 {
-		add(true, warn, subject(o.otherHosts, len(o.otherHosts), "has", "have")+" open alerts", waiting+".")
+		add(true, warn, subject(o.otherHosts, len(o.otherHosts), "has", "have")+" open alerts of medium level", waiting+".")
 	} else {
 		add(o.rows > o.highRows, warn, waiting, waiting+".")
 	}
@@ -99,7 +99,7 @@ func blindSpots(h *posture.Summary) (all []concern) {
 	}
 	e := &h.Exploited
 	unscanned := e.Unscanned + e.PartlyScanned
-	add(h.Sight.Blind > 0, warn, countHosts(h.Sight.Blind, "is", "are")+" half blind")
+	add(h.Sight.Blind > 0, warn, countHosts(h.Sight.Blind, "has", "have")+" blind spots")
 	add(h.Sight.Unknown > 0, off, "Nothing is known about "+count(h.Sight.Unknown, "host", "hosts"))
 	add(unscanned > 0, off, countHosts(unscanned, "isn’t", "aren’t")+" fully scanned for vulnerabilities")
 	add(e.IsDenied, off, "You may not see vulnerabilities")

@@ -31,10 +31,12 @@ func TestSafety_IsGreenOnlyWithoutAnyConcern(t *testing.T) {
 		"warn web-01 and web-02 need patching.": func(s *safety) {
 			s.hosts.Exploited.Value, s.hosts.Exploited.Hosts, s.hosts.Exploited.First = 1, 2, named
 		},
-		"warn web-01 is silent.":            func(s *safety) { s.hosts.Sight.Disconnected, s.hosts.Sight.Blind, s.hosts.Sight.First = 1, 1, named },
-		"warn gate has open alerts.":        func(s *safety) { s.open.rows, s.open.otherHosts = 1, []string{"gate"} },
+		"warn web-01 is silent.": func(s *safety) { s.hosts.Sight.Disconnected, s.hosts.Sight.Blind, s.hosts.Sight.First = 1, 1, named },
+		"warn gate has open alerts of medium level.": func(s *safety) {
+			s.open.rows, s.open.otherHosts = 1, []string{"gate"}
+		},
 		"warn The inbox has 9 open rows.":   func(s *safety) { s.open.rows = 9 },
-		"warn 3 hosts are half blind.":      func(s *safety) { s.hosts.Sight.Blind = 3 },
+		"warn 3 hosts have blind spots.":    func(s *safety) { s.hosts.Sight.Blind = 3 },
 		"warn Anyone can enrol an agent.":   func(s *safety) { s.cluster.exposed = []string{"worker1"} },
 		"warn The cluster needs attention.": func(s *safety) { s.cluster.Tone = warn },
 
@@ -86,6 +88,14 @@ func TestSafety_CallsOnlyIncidentsSo(t *testing.T) {
 func TestAlertsCard_LeadsToTheNotesOfItsSearch(t *testing.T) {
 	if c := alertsCard(&openAlerts{hasRemarks: true}, nil); c.Tone != good || len(c.Lacks) != 1 || c.Lacks[0].Path != alertsPath {
 		t.Errorf("got %+v", c)
+	}
+}
+
+func TestFigureCard_SaysThatItMayBeTooLow(t *testing.T) {
+	for n, want := range map[int]string{0: "None found", 3: "3+"} {
+		if c := alertsCard(&openAlerts{alerts: n, lacks: []string{"A node is away."}}, nil); c.Value != want || c.Tone == good {
+			t.Errorf("got %s %q, want %q", c.Tone, c.Value, want)
+		}
 	}
 }
 

@@ -49,7 +49,7 @@ func (s *show) furnish(ctx context.Context) error {
 		silent := s.agents[silentHost]
 		silent.stop()
 		s.say("%s on the web servers is the first thing to patch.", advisories[0].Package)
-		s.say("%s is half blind, and the agent of %s has just stopped.", s.week.HalfBlind().Name, silent.host.Name)
+		s.say("%s has blind spots, and the agent of %s has just stopped.", s.week.HalfBlind().Name, silent.host.Name)
 		return nil
 	})
 }

@@ -158,7 +158,7 @@ func (s *Summary) judge(high int) {
 		clause{s.Open.Value, "row of the inbox is open", "rows of the inbox are open"},
 		clause{s.Checks.Value, "check fails", "checks fail"},
 		clause{s.Silent.Value, "host or log is silent", "hosts or logs are silent"},
-		clause{s.Blind.Value, "host is half blind", "hosts are half blind"},
+		clause{s.Blind.Value, "host has blind spots", "hosts have blind spots"},
 	)
 	nothingUrgent := "Nothing urgent was found"
 	if len(s.Unseen) > 0 {
@@ -172,7 +172,7 @@ func (s *Summary) judge(high int) {
 	case len(s.Unseen) > 0:
 		s.Tone, s.Verdict = Unknown, "Nothing open was found, but the report couldn’t see everything."
 	default:
-		s.Tone, s.Verdict = Good, "Nothing is open, and no host is silent or half blind."
+		s.Tone, s.Verdict = Good, "Nothing is open, and no host is silent or has blind spots."
 	}
 }
 

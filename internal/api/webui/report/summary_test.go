@@ -24,7 +24,7 @@ func TestSummary_IsGreenOnlyIfNothingIsOpenOrUnseen(t *testing.T) {
 		{func(r *Report) { r.Open.Total, r.FailedChecks = 3, 1 }, Warn, "found, but 3 rows of the inbox are open and 1 check fails."},
 		{func(r *Report) { r.Absent.Total, r.Open.Limits = 1, gap }, Warn, "in what could be seen, but 1 host or log is silent."},
 		{func(r *Report) { r.Silent.Total = 2 }, Warn, "2 hosts or logs are silent"},
-		{func(r *Report) { r.Coverage.Report.Blind = 1 }, Warn, "1 host is half blind"},
+		{func(r *Report) { r.Coverage.Report.Blind = 1 }, Warn, "1 host has blind spots"},
 		{func(r *Report) { r.Open.Limits = gap }, Unknown, "missing for: Still open."},
 		{func(r *Report) { r.Checks.Limits = failure }, Unknown, "missing for: Failing checks."},
 		{func(r *Report) { r.Coverage = Coverage{Limits: failure} }, Unknown, "missing for: Coverage."},
