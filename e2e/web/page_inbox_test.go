@@ -73,7 +73,7 @@ func TestInbox_OnJoinedWorkers(t *testing.T) {
 	s.waitForAlerts(s.Nodes[1], 1)
 	s.waitForAlerts(s.Master(), 1)
 
-	wantIn(t, analyst.get("/page/alerts").text(), "Incident", "Probe", "Rule 77")
+	wantIn(t, analyst.get("/page/alerts").text(), "Incident", "Probe", "Rule 77", "in 2 rows; high and unusual first")
 	wantIn(t, limited.get("/page/alerts").text(), "Probe", "!Incident", "!db-01", "!Rule 77")
 	list := analyst.get(shopInbox)
 	both := ticketsIn(list)
