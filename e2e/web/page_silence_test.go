@@ -87,6 +87,8 @@ func (o *office) waitUntilLoaded(t *testing.T, onWorker *siteUser, path string, 
 	if m == nil {
 		t.Fatalf("nothing was saved: %s", saved.text())
 	}
+	wantIn(t, saved.text(), "A silence doesn’t close earlier alerts.")
+	wantIn(t, onWorker.get(saved.link("Show the rule’s open alerts")).text(), "of all time", "!0 alerts of", "!No open alerts")
 	o.Wait("worker1 uses "+m[1], func() bool {
 		return strings.Contains(onWorker.get(path+"?saved="+m[1]).text(), "no longer raises this alert")
 	})

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/lazyregexp"
 	"testudo/internal/platform/terminal"
 )
@@ -44,6 +45,8 @@ var templateFunctions = template.FuncMap{
 	"splitCommands": splitCommands,
 	"alertTitle":    alertTitle,
 	"describeGaps":  describeGaps,
+
+	"withoutVariables": alertsearch.WithoutVariables,
 }
 
 // splitCommands splits a message of the node after each command that it quotes, as in

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/author/silencedraft"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/api/functions/editapi"
+	"testudo/internal/api/functions/inbox"
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/installation/errcode"
 )
@@ -44,6 +45,11 @@ type silencePage struct {
 
 // Expiries returns the choices for Expires.
 func (p *silencePage) Expiries() []option { return choose(p.Expires, expiryOptions...) }
+
+// OpenAlerts returns the URL of the rule's open alerts, of any age and level.
+func (p *silencePage) OpenAlerts() string {
+	return alertsPath + "?" + url.Values{"query": {ruleCondition(p.Rule)}, "state": {string(inbox.Open)}, "since": {"all"}}.Encode()
+}
 
 // silenceChoice is the checkbox of one value.
 type silenceChoice struct {

@@ -123,6 +123,12 @@ func TestGeneralise(t *testing.T) {
 	}
 }
 
+func TestWithoutVariables(t *testing.T) {
+	if got := WithoutVariables("$(client) guessed passwords from $(srcip)."); got != "… guessed passwords from …" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func FuzzCommonText(f *testing.F) {
 	f.Add("from 192.0.2.1 to a b", "from 192.0.2.10 to b")
 	f.Fuzz(func(t *testing.T, a, b string) {

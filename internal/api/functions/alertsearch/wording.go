@@ -109,6 +109,11 @@ func (s *Store) ruleWording(rule int, description string) (string, bool) {
 	return joinWords(wordsOf(strings.Join(fixed, omission))), true
 }
 
+// WithoutVariables returns a rule's description with "…" in place of variables such as $(srcip).
+func WithoutVariables(description string) string {
+	return joinWords(strings.Fields(variable.ReplaceAllString(description, omission)))
+}
+
 // isQuoted reports whether a description may have taken a value from the field at path.
 func isQuoted(description string, path, value []byte) bool {
 	return len(value) > 0 && !bytes.HasPrefix(path, []byte("rule.")) && !bytes.HasPrefix(path, []byte("decoder.")) &&
