@@ -52,7 +52,7 @@ func isFromInternet(alert cjson.Value) bool {
 		for name := range strings.SplitSeq(path, ".") {
 			value = value.Get(name)
 		}
-		if address, err := netip.ParseAddr(value.Text()); err == nil {
+		if address, ok := alertquery.ParseAddress(value.Text()); ok {
 			address = address.Unmap()
 			return address.IsGlobalUnicast() && !address.IsPrivate() && !sharedNetwork.Contains(address)
 		}

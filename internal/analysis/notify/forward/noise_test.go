@@ -38,12 +38,14 @@ func TestIsNoise(t *testing.T) {
 	}{
 		{10, guessing, outside, true},
 		{10, guessing, "2001:db8::7", true},
+		{10, guessing, outside + ":5555", true},
 		{5, `"groups":["authentication_failed"]`, outside, true},
 		{6, `"groups":["web","attack"]`, outside, true},
 		{6, `"groups":["recon"],"mitre":{"id":["T1595.002"]}`, outside, true},
 		{10, `"groups":["invalid_login"],"mitre":{"id":["T1110"]}`, outside, true},
 
 		{10, guessing, "10.0.0.5", false},
+		{10, guessing, "10.0.0.5:5555", false},
 		{10, guessing, "::ffff:192.168.0.5", false},
 		{10, guessing, "100.64.0.5", false},
 		{10, guessing, "127.0.0.1", false},

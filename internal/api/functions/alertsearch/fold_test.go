@@ -170,6 +170,8 @@ func TestFold_LinksNeedARareParty(t *testing.T) {
 		isLinked     bool
 	}{
 		"an address":        {happening{level: 10, address: "203.0.113.66"}, 2, 1, true},
+		"with a port":       {happening{level: 10, address: "203.0.113.66:5555"}, 2, 1, true},
+		"IPv6 with a port":  {happening{level: 10, address: "[2001:db8::1]:5555"}, 2, 1, true},
 		"an account":        {happening{level: 10, account: `CORP\Deploy`}, 2, 1, true},
 		"root":              {happening{level: 10, account: "root"}, 1, 1, false},
 		"loopback":          {happening{level: 10, address: "127.0.0.1"}, 1, 1, false},

@@ -116,8 +116,8 @@ func appendPartyName(dst []byte, v *alertquery.Value) []byte {
 	case !slices.Contains(v.Text, ':'):
 		return append(dst, v.Text...)
 	}
-	address, _ := netip.ParseAddr(string(v.Text)) // an invalid one appends nothing
-	return address.Unmap().WithZone("").AppendTo(dst)
+	address, _ := alertquery.ParseAddress(string(v.Text)) // an invalid one appends nothing
+	return address.Unmap().AppendTo(dst)
 }
 
 // valuesIn returns the values of a line that an index would hold.
