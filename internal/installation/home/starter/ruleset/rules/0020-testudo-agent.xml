@@ -11,7 +11,7 @@
     <if_sid>500</if_sid>
     <status>^started$</status>
     <if_fts />
-    <description>Agent $(extra_data) started for the first time.</description>
+    <description>The agent started for the first time.</description>
     <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
@@ -25,7 +25,7 @@
   <rule id="503" level="3">
     <if_sid>500</if_sid>
     <status>^started$</status>
-    <description>Agent $(extra_data) started.</description>
+    <description>The agent started.</description>
     <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
@@ -46,7 +46,7 @@
   <rule id="506" level="3">
     <if_sid>500</if_sid>
     <status>^stopped$</status>
-    <description>Agent $(extra_data) stopped.</description>
+    <description>The agent stopped.</description>
     <group>pci_dss_10.2.6,hipaa_164.312.b,</group>
   </rule>
 
