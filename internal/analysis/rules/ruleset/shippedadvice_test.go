@@ -3,6 +3,7 @@ package ruleset_test
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -22,7 +23,16 @@ var (
 	placeholder = regexp.MustCompile(`\$\(|\{\{|%\w+%|<\w+>`)
 )
 
-func TestShipped_HighRulesHaveAdvice(t *testing.T) {
+// everydayRules are below advisedLevel, but a default Linux agent raises them in its first days.
+var everydayRules = []int{
+	202, 203, 510, 531, 533, 592, 5104, 98051, 98052, 23504, // the host's state
+	550, 553, 97911, 97912, 97913, 97914, 97915, 97916, 97917, // files
+	19004, 19005, 19007, 19011, 19014, // policies
+	2833, 2961, 5901, 5902, 5904, 98011, 98045, // accounts
+	2902, 2903, 2932, 2933, 2934, 98070, // packages
+}
+
+func TestShipped_HighAndEverydayRulesHaveAdvice(t *testing.T) {
 	_, rules := shipped(t)
 	wantAdvice(t, "the engine", engine.GaveUpRule)
 	for _, r := range rules.Rules.All {
@@ -35,10 +45,11 @@ func TestShipped_HighRulesHaveAdvice(t *testing.T) {
 	}
 }
 
-// wantAdvice checks that a rule which raises high alerts has three short sentences of its own.
+// wantAdvice checks that a rule which raises high or everyday alerts has three short sentences of its own.
 func wantAdvice(t *testing.T, file string, r *event.Rule) {
 	t.Helper()
-	if r.Level < advisedLevel || r.NoLog {
+	needsAdvice := r.Level >= advisedLevel || slices.Contains(everydayRules, r.ID)
+	if !needsAdvice || r.NoLog {
 		return
 	}
 	file = path.Base(file)

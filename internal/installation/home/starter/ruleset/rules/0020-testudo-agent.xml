@@ -82,6 +82,9 @@
     <if_sid>530</if_sid>
     <field name="usage">^100$</field>
     <description>The file system at $(mount_point) is full.</description>
+    <info>Means: Programs can't write to this file system, so services may fail and logs may be lost.</info>
+    <info>Check: Find what fills it with 'du -xh -d 2 MOUNTPOINT' on the host.</info>
+    <info>Do: Delete or move what you don't need, or enlarge the file system.</info>
     <group>low_diskspace,</group>
   </rule>
 
@@ -102,6 +105,9 @@
     <match>^ossec: output: 'netstat </match>
     <check_diff />
     <description>The set of listening ports changed.</description>
+    <info>Means: A port was opened or closed, or its program has restarted and has another process id.</info>
+    <info>Check: Compare the alert's list with the previous one, and look for ports and programs that you don't know.</info>
+    <info>Do: Stop a program that shouldn't listen, and find out who started it.</info>
     <group>nist_800_53_CM.7,</group>
   </rule>
 
@@ -122,6 +128,9 @@
     <if_sid>500</if_sid>
     <match>^ossec: File size reduced </match>
     <description>The log $(file) was truncated.</description>
+    <info>Means: A log became shorter, either because it was rotated by truncation or because somebody erased their traces.</info>
+    <info>Check: See whether logrotate ran at that time, and uses 'copytruncate' for this log.</info>
+    <info>Do: If so, silence the alert for this file; if not, look through the host's logins and alerts before that time.</info>
     <mitre><id>T1070.002</id></mitre>
     <group>attacks,pci_dss_10.5.5,nist_800_53_AU.9,</group>
   </rule>
@@ -279,6 +288,9 @@
     <if_sid>201</if_sid>
     <field name="level">%$</field>
     <description>The agent's buffer has reached $(level).</description>
+    <info>Means: The agent collects events faster than it may send them, and drops new ones if its buffer fills up.</info>
+    <info>Check: See whether the buffer soon has room again, as after a first scan; 'testudo sources' shows busy logs.</info>
+    <info>Do: If it happens often, quieten the busy log, or raise events_per_second in the agent's client_buffer.</info>
     <group>agent_flooding,</group>
   </rule>
 
@@ -286,6 +298,9 @@
     <if_sid>201</if_sid>
     <field name="level">^full$</field>
     <description>The agent's buffer has no room; new events are dropped.</description>
+    <info>Means: The agent collects more events than it may send and drops the rest, so an attack on this host can go unseen.</info>
+    <info>Check: Find the log that floods the agent; 'testudo sources' shows where logs come from.</info>
+    <info>Do: Stop the flood at its source, or raise events_per_second in the agent's client_buffer.</info>
     <group>agent_flooding,nist_800_53_AU.5,</group>
   </rule>
 

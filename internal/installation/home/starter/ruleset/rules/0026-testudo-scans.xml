@@ -93,6 +93,9 @@
   <rule id="510" level="7">
     <if_sid>509</if_sid>
     <description>Rootcheck: $(title)</description>
+    <info>Means: The search for rootkits found something unusual, which is often a false positive, above all on a busy host or one with containers.</info>
+    <info>Check: See whether the named file, process or port still exists and is yours; one that came or went during the scan only looks hidden.</info>
+    <info>Do: If it is yours or gone, close the alert; if it stays and nobody can explain it, disconnect the host and reinstall it.</info>
     <group>rootcheck,</group>
   </rule>
 

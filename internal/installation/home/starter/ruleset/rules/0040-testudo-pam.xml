@@ -95,6 +95,9 @@
     <if_sid>5555</if_sid>
     <user>^root$</user>
     <description>PAM: the password of root changed.</description>
+    <info>Means: Somebody has set a new password for root.</info>
+    <info>Check: Ask the administrators whether one of them did.</info>
+    <info>Do: If not, disconnect the host, because somebody else has root's rights, and look through its logins.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

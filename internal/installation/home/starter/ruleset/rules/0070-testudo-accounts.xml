@@ -9,6 +9,9 @@
     <program_name>^groupadd$|^useradd$</program_name>
     <match>^new group: </match>
     <description>Group $(group) was created.</description>
+    <info>Means: A group was created, usually together with a new account or by a package.</info>
+    <info>Check: See whether the host has an alert about an account or a package at that time.</info>
+    <info>Do: If nothing explains it, find out who was logged in then, and remove the group.</info>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
 
@@ -16,6 +19,9 @@
     <decoded_as>useradd</decoded_as>
     <match>^new user: </match>
     <description>User $(dstuser) was created.</description>
+    <info>Means: An account was created, usually by an administrator or by a package for its service.</info>
+    <info>Check: See whether a package was installed at that time, or ask the administrators; UID 0 would make it a second root.</info>
+    <info>Do: If nobody expected it, lock it with 'usermod -L -e 1 USER', and find out who was logged in then.</info>
     <mitre><id>T1136.001</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -49,6 +55,9 @@
     <program_name>^usermod$|^chfn$|^chsh$</program_name>
     <match>^change user |^changed user </match>
     <description>The account $(dstuser) was changed.</description>
+    <info>Means: A property of an account has changed, such as its shell, home, password or expiry.</info>
+    <info>Check: Read in the log what has changed, and see whether an administrator or a package did it.</info>
+    <info>Do: If nobody expected it, undo the change, lock the account, and find out who was logged in then.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -101,6 +110,9 @@
     <if_sid>2960</if_sid>
     <field name="group">^sudo$|^wheel$|^admin$</field>
     <description>$(dstuser) joined the administrators' group $(group).</description>
+    <info>Means: An account joined a group whose members can take control of the host.</info>
+    <info>Check: Ask the administrators whether one of them gave the account these rights.</info>
+    <info>Do: If not, remove it with 'gpasswd -d USER GROUP', lock it, and find out who was logged in then.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>
@@ -109,6 +121,9 @@
     <if_sid>2960</if_sid>
     <field name="group">^root$|^docker$|^lxd$|^disk$|^shadow$</field>
     <description>$(dstuser) joined the privileged group $(group).</description>
+    <info>Means: An account joined a group whose members can take control of the host.</info>
+    <info>Check: Ask the administrators whether one of them gave the account these rights.</info>
+    <info>Do: If not, remove it with 'gpasswd -d USER GROUP', lock it, and find out who was logged in then.</info>
     <mitre><id>T1098</id></mitre>
     <group>pci_dss_8.1.2,pci_dss_10.2.5,nist_800_53_AC.2,tsc_CC6.2,</group>
   </rule>

@@ -35,6 +35,9 @@
     <if_sid>40700</if_sid>
     <match>: Start request repeated too quickly</match>
     <description>systemd: $(unit) failed too often and stays down.</description>
+    <info>Means: A service fails again and again, so whatever it provides is missing.</info>
+    <info>Check: Read why with 'journalctl -u UNIT' on the host.</info>
+    <info>Do: Correct the cause and restart the service, or disable it if the host doesn't need it.</info>
     <group>service_availability,</group>
   </rule>
 
@@ -43,6 +46,9 @@
     <same_field>unit</same_field>
     <same_field>testudo.host</same_field>
     <description>systemd: $(unit) keeps failing.</description>
+    <info>Means: A service fails again and again, so whatever it provides is missing.</info>
+    <info>Check: Read why with 'journalctl -u UNIT' on the host.</info>
+    <info>Do: Correct the cause and restart the service, or disable it if the host doesn't need it.</info>
     <group>service_availability,</group>
   </rule>
 

@@ -22,6 +22,9 @@
     <if_sid>2832</if_sid>
     <user>^root$</user>
     <description>cron: the crontab of root changed.</description>
+    <info>Means: The jobs that run regularly as root have changed, which is also how intruders come back.</info>
+    <info>Check: Read them with 'sudo crontab -l', and ask the administrators about any that you don't know.</info>
+    <info>Do: If nobody added the job, keep a copy, remove it, and disconnect the host.</info>
     <mitre><id>T1053.003</id></mitre>
     <group>pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>

@@ -20,6 +20,9 @@
     <if_sid>2900</if_sid>
     <field name="dpkg_status">^status installed$</field>
     <description>dpkg: $(package) $(version) is installed.</description>
+    <info>Means: A package was installed or updated, usually by an administrator or by automatic updates.</info>
+    <info>Check: See whether the time fits your updates, and whether this host needs the package.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and remove the package.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 
@@ -27,6 +30,9 @@
     <if_sid>2900</if_sid>
     <field name="dpkg_status">^remove$|^purge$</field>
     <description>dpkg: removing $(package).</description>
+    <info>Means: A package was removed, usually by an administrator or by an update that replaces it.</info>
+    <info>Check: See whether the time fits your updates, and whether the package protected the host, as a firewall or auditd does.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and install the package again.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 
@@ -51,6 +57,9 @@
     <if_sid>2930</if_sid>
     <action>Installed</action>
     <description>rpm: $(package) is installed.</description>
+    <info>Means: A package was installed or updated, usually by an administrator or by automatic updates.</info>
+    <info>Check: See whether the time fits your updates, and whether this host needs the package.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and remove the package.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 
@@ -58,6 +67,9 @@
     <if_sid>2930</if_sid>
     <action type="osmatch">^Updated$|^Upgrade$</action>
     <description>rpm: updated to $(package).</description>
+    <info>Means: A package was installed or updated, usually by an administrator or by automatic updates.</info>
+    <info>Check: See whether the time fits your updates, and whether this host needs the package.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and remove the package.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 
@@ -65,6 +77,9 @@
     <if_sid>2930</if_sid>
     <action type="osmatch">^Erased$|^Erase$</action>
     <description>rpm: $(package) was removed.</description>
+    <info>Means: A package was removed, usually by an administrator or by an update that replaces it.</info>
+    <info>Check: See whether the time fits your updates, and whether the package protected the host, as a firewall or auditd does.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and install the package again.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 
@@ -72,6 +87,9 @@
     <if_sid>2930</if_sid>
     <program_name>^Installed$|^Updated$|^Erased$</program_name>
     <description>rpm: $(program_name) $(package).</description>
+    <info>Means: A package was installed, updated or removed, usually by an administrator or by automatic updates.</info>
+    <info>Check: See whether the time fits your updates.</info>
+    <info>Do: If nobody expected it, find out who was logged in then, and undo the change.</info>
     <group>config_changed,pci_dss_10.2.7,nist_800_53_CM.3,tsc_CC8.1,</group>
   </rule>
 

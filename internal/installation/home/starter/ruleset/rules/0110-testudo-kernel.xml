@@ -18,6 +18,9 @@
     <if_sid>5100</if_sid>
     <match> entered promiscuous mode</match>
     <description>Kernel: $(interface) captures all traffic.</description>
+    <info>Means: An interface now takes all traffic, which is usual for bridges, containers, virtual machines and tcpdump.</info>
+    <info>Check: See whether such a program started on the host at that time.</info>
+    <info>Do: If none did, find the capturing program with 'sudo ss -0p', stop it, and find out who started it.</info>
     <mitre><id>T1040</id></mitre>
     <group>promisc,pci_dss_11.4,nist_800_53_SI.4,tsc_CC7.2,</group>
   </rule>

@@ -29,6 +29,9 @@
     <field name="vulnerability.severity" type="pcre2">^(Medium|Untriaged)$</field>
     <options>no_full_log</options>
     <description>$(vulnerability.package.name) $(vulnerability.package.version) has $(vulnerability.cve) ($(vulnerability.severity)).</description>
+    <info>Means: An installed package has a known vulnerability of medium or unrated severity, which is no sign of an attack.</info>
+    <info>Check: See with 'testudo vulnerabilities' whether an update fixes it.</info>
+    <info>Do: Install the update with your next regular ones.</info>
   </rule>
 
   <rule id="23505" level="10">
