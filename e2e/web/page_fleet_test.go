@@ -95,6 +95,7 @@ func testVulnerabilityViews(t *testing.T, o *office, admin, reader *siteUser) {
 		"/page/fleet?page=2":               {"Package versions 41 to 80", "desk-003:", "!Feeds"},
 		"/page/fleet?q=zz-dev":             {hostile},
 		"/page/fleet/ports?q=543":          {"Nothing matches"},
+		"/page/fleet/checks?check=99":      {"No result of such a check", "!Nothing matches"},
 	} {
 		expectView(t, admin.get(path), 200, texts...)
 	}

@@ -214,6 +214,8 @@ func (p *fleetPage) Emptiness() problem {
 			Title: "No " + string(p.query.Status) + " finding matches",
 			Text:  "There are findings of another kind. Choose them above.",
 		}
+	case p.IsCheckUnknown():
+		return problem{Title: "No result of such a check", Text: "That doesn’t mean that it passes."}
 	case p.UncoveredMatches != nil:
 		return problem{Title: "Not covered", Text: "No feed covers the packages with this name. Follow their vendors’ own advisories."}
 	case p.HasUncovered() && !p.ListsUncovered():

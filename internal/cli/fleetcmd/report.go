@@ -225,6 +225,7 @@ func (l list[R]) printTable(r *report) error {
 		table := command.SparseTable(l.columns, rows, r.width)
 		_, err = fmt.Fprintf(r.out, "%s%s\n%s", table, l.count(shown, total), &footnotes)
 	case r.coverage.UncoveredMatches != nil: // the summary begins with that
+	case r.coverage.IsCheckUnknown(): // the summary says so
 	case covered > 0 && r.coverage.Counts != nil && r.coverage.HasUncovered():
 		_, err = fmt.Fprintf(r.out, "No matching %ss among the covered packages of %s.\n",
 			l.noun, terminal.Plural(covered, "agent"))

@@ -74,6 +74,28 @@ func TestQuestions(t *testing.T) {
 	}
 }
 
+func TestChecks_UnknownCheckDoesNotLookPassed(t *testing.T) {
+	w := newShop(t)
+	for _, c := range []struct {
+		query     Query
+		isUnknown bool
+	}{
+		{Query{}, false},
+		{Query{Check: 2}, false},
+		{Query{Check: 1, Group: "pci"}, false}, // it only passes there
+		{Query{Check: 99}, true},
+		{Query{Check: 1, Policy: "other"}, true},
+		{Query{Policy: "other"}, true},
+		{Query{Match: "99"}, true},
+	} {
+		sums := ask(w, Checks, c.query)
+		agents := ask(w, CheckAgents, c.query)
+		if sums.IsCheckUnknown() != c.isUnknown || agents.IsCheckUnknown() != c.isUnknown {
+			t.Errorf("%+v: got the notes %q and %q", c.query, sums.Notes, agents.Notes)
+		}
+	}
+}
+
 func TestQuestions_Refusals(t *testing.T) {
 	w := newShop(t)
 	w.cfg.Scanning.TurnOff("Turn it on.")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/netip"
+	"slices"
 	"strconv"
 	"unique"
 
@@ -189,6 +190,21 @@ func (f *filter) selectsCheck(c hostfacts.Check) bool {
 	return isNamed && f.mentions(c.Title, c.Policy, strconv.Itoa(c.ID))
 }
 
+const unknownCheckNote = "No covered agent has passed or failed such a check: no policy has it, or it doesn't apply."
+
+// IsCheckUnknown reports whether the query names a check or policy of which no covered agent has a result.
+func (c *Coverage) IsCheckUnknown() bool { return slices.Contains(c.Notes, unknownCheckNote) }
+
+// noteUnknownCheck keeps a check that the query names from looking passed. results is the number of
+// selected checks that pass or fail somewhere.
+func (in *inquiry) noteUnknownCheck(results int) {
+	namesCheck := in.Check != 0 || in.Policy != "" || in.Match != ""
+	isFirstPage := in.cursor == nil // a later one may not visit all agents
+	if namesCheck && isFirstPage && results == 0 && in.coverage.Covered > 0 {
+		in.coverage.note(unknownCheckNote)
+	}
+}
+
 func listChecks(ctx context.Context, in *inquiry) (*Answer[Check], error) {
 	titles := map[Check]string{} // versions of a policy can word a check differently
 	rowOf := func(c hostfacts.Check) Check {
@@ -202,6 +218,7 @@ func listChecks(ctx context.Context, in *inquiry) (*Answer[Check], error) {
 		failed.add(h, h.Host.Failed)
 		passed.add(h, h.Host.Passed)
 	})
+	in.noteUnknownCheck(len(failed.byRow) + len(passed.byRow))
 	rows := make([]Check, 0, len(failed.byRow))
 	for row, g := range failed.byRow {
 		rows = append(rows, Check{row.Policy, row.ID, titles[row], g.agents, passed.agentsOf(row)})
@@ -210,10 +227,17 @@ func listChecks(ctx context.Context, in *inquiry) (*Answer[Check], error) {
 }
 
 func listCheckAgents(ctx context.Context, in *inquiry) (*Answer[AgentCheck], error) {
-	checks := newGroups(in.selectsCheck, func(c hostfacts.Check) AgentCheck {
+	rowOf := func(c hostfacts.Check) AgentCheck {
 		return AgentCheck{Policy: c.Policy, Check: c.ID, Title: c.Title}
+	}
+	failed := newGroups(in.selectsCheck, rowOf)
+	passed := newGroups(in.selectsCheck, rowOf)
+	answer, err := pageByAgent(ctx, in, func(h *host) (int, func() []AgentCheck) {
+		if len(passed.byRow) == 0 { // one result shows that the check exists
+			passed.add(h, h.Host.Passed)
+		}
+		return failed.rowsOf(h, h.Host.Failed, func(r *AgentCheck) *Agent { return &r.Agent })
 	})
-	return pageByAgent(ctx, in, func(h *host) (int, func() []AgentCheck) {
-		return checks.rowsOf(h, h.Host.Failed, func(r *AgentCheck) *Agent { return &r.Agent })
-	})
+	in.noteUnknownCheck(len(failed.byRow) + len(passed.byRow))
+	return answer, err
 }
