@@ -109,7 +109,7 @@ type Rows struct {
 
 // ErrStale is the error of a command that has shown stale data.
 var ErrStale = errors.New("the agent's data may be incomplete or outdated, " +
-	"because it isn't synchronised yet after a move or a loss; " +
+	"because it isn't synchronised yet; " +
 	"that needs a connected agent. 'testudo status' shows whether a node with newer data is absent")
 
 // Data asks the node that an agent reports to for rows of the agent's data.

@@ -31,7 +31,7 @@ const someStale = "The returned information may be incomplete or outdated"
 
 // The reasons travel with the errors, because Wazuh nodes don't know their codes.
 const (
-	whyStale       = "the agent's data isn't synchronised yet after a move or a loss"
+	whyStale       = "the agent's data isn't synchronised yet"
 	whyUnreachable = "the node that has the agent's data doesn't answer"
 )
 
