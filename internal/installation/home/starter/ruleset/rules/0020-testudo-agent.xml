@@ -118,6 +118,14 @@
     <description>The list of recent logins changed.</description>
   </rule>
 
+  <!-- Rules 533 and 535 compare these lists, but match only when they change. -->
+  <rule id="98121" level="0" accuracy="0" noalert="1">
+    <if_sid>530</if_sid>
+    <match>^ossec: output: 'netstat |^ossec: output: 'last |^ossec: output: 'df -P': Filesystem </match>
+    <description>An unchanged list of ports or logins, or the heading of the list of file systems.</description>
+    <group>routine,</group>
+  </rule>
+
   <rule id="591" level="2">
     <if_sid>500</if_sid>
     <match>^ossec: File rotated </match>
@@ -155,6 +163,12 @@
   <rule id="600" level="0">
     <decoded_as>ar_log</decoded_as>
     <description>Log of active responses that take arguments.</description>
+  </rule>
+
+  <rule id="98122" level="0" accuracy="0" noalert="1">
+    <regex type="pcre2">^[\d/]{10} [\d:]{8} active-response/bin/restart\.sh agent(?: reload| restart)? *$</regex>
+    <description>The agent restarts, as after a change of its group's files.</description>
+    <group>routine,</group>
   </rule>
 
   <rule id="98120" level="5">
