@@ -123,6 +123,14 @@
     <group>syscheck_entry_deleted,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
   </rule>
 
+  <!-- useradd, passwd, vipw and the like. Rule 550 reports what they change in the real files. -->
+  <rule id="97923" level="5">
+    <if_sid>553</if_sid>
+    <field name="file" type="pcre2">^/etc/(?:(?:passwd|g?shadow|group|sub[ug]id)(?:[-+]|\.(?:\d+|lock|edit))|npasswd|nshadow|\.pwd\.lock)\z</field>
+    <description>The file $(file), a lock or copy made by the account tools, was deleted.</description>
+    <group>syscheck_entry_deleted,syscheck_file,pci_dss_11.5,nist_800_53_SI.7,</group>
+  </rule>
+
   <rule id="598" level="5">
     <category>ossec</category>
     <decoded_as>syscheck_registry_key_added</decoded_as>
