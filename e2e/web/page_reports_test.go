@@ -206,7 +206,7 @@ func testReports(t *testing.T, o *office, admin, reader *siteUser) {
 		agent + "ports":               {fmt.Sprint(o.total("/syscollector/001/ports"), " ports, sorted")},
 		agent + "files":               {"Watched files 1 to 40 of 50"},
 		agent + "policies":            {"1 policy", fmt.Sprint("Simulated baseline for Linux servers", failed)},
-		policy:                        {fmt.Sprint(failed, " failed"), fmt.Sprint("Checks 1 to 40 of ", failed), "Remedy: Edit /etc/service", "!Passed 29"},
+		policy:                        {fmt.Sprint(failed, " failed"), fmt.Sprint("Checks 1 to 40 of ", failed), "Remedy: Edit /etc/service", "Last scan:", "!Passed 29"},
 		policy + "?result=passed":     {"Passed 29", "!Remedy", "!Failed 29"},
 
 		policy + "?result=not+applicable":     {"Not applicable 29", "Could not open", "!Failed 29"},

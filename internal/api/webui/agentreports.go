@@ -162,6 +162,9 @@ type checksPage struct {
 	Checks  []dataItem
 }
 
+// Scanned returns the time of the policy's last scan.
+func (p *checksPage) Scanned() cell { return asTime(p.Policy, "end_scan") }
+
 // State returns the label of a check's result.
 func (*checksPage) State(check dataItem) state {
 	result := cmp.Or(check.Text("result"), "not applicable")

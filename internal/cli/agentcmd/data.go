@@ -55,6 +55,7 @@ type dataReport struct {
 	Total int             `json:"total"`
 	Items []result.Object `json:"items"`
 
+	Scanned time.Time `json:"end_scan,omitzero"` // with --policy
 	AsOf    time.Time `json:"as_of,omitzero"`
 	IsStale bool      `json:"in_doubt,omitempty"`
 }
@@ -77,7 +78,14 @@ func (c *agentDataCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	err = c.print(e, key, query, rows)
+	var scanned time.Time
+	if c.Policy != "" {
+		scanned, err = admin.LastScan(e.Ctx, key.ID.String(), c.Policy)
+		if err != nil {
+			return err
+		}
+	}
+	err = c.print(e, key, query, rows, scanned)
 	if rows.IsStale {
 		return errors.Join(err, agentadmin.ErrStale)
 	}
@@ -93,7 +101,7 @@ func noteUnknownAge(e *command.Env, id agent.ID, asOf time.Time) {
 	}
 }
 
-func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.DataQuery, rows agentadmin.Rows) error {
+func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.DataQuery, rows agentadmin.Rows, scanned time.Time) error {
 	items := rows.Items
 	total := rows.Total
 	switch {
@@ -103,6 +111,7 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 			Name:    key.Name,
 			Total:   total,
 			Items:   command.OrEmpty(items),
+			Scanned: scanned,
 			AsOf:    rows.AsOf,
 			IsStale: rows.IsStale,
 		})
@@ -112,13 +121,22 @@ func (c *agentDataCmd) print(e *command.Env, key agent.Key, query agentadmin.Dat
 		line := fmt.Sprintf("Agent %s, %s, has reported no data of the kind %s.", key.Text, key.Name, c.Kind)
 		return e.Print(terminal.Printable(line) + "\n")
 	case total == 0:
-		return e.Print("No such rows.\n")
+		return e.Print("No such rows.\n" + scanLine(scanned))
 	}
 	text := dataTable(query.Columns(), items, e.Width())
 	if len(items) < total {
 		text += fmt.Sprintf("%d of %s; see --offset and --limit.\n", len(items), terminal.Plural(total, "row"))
 	}
-	return e.Print(text)
+	return e.Print(text + scanLine(scanned))
+}
+
+// scanLine dates a policy's results, which stay when the agent can no longer scan it. It returns ""
+// for the zero time.
+func scanLine(scanned time.Time) string {
+	if scanned.IsZero() {
+		return ""
+	}
+	return "The agent last scanned this policy at " + scanned.UTC().Format(time.DateTime) + " UTC.\n"
 }
 
 // dataTable formats the named fields of the items as a table.

@@ -3,6 +3,7 @@ package agentadmin
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"math"
 	"net/http"
@@ -138,6 +139,25 @@ func (a *Admin) Data(ctx context.Context, id string, q DataQuery) (rows Rows, er
 			return rows, a.node.Advise(err)
 		}
 	}
+}
+
+// LastScan returns when an agent last scanned a policy, or the zero time if that is unknown.
+func (a *Admin) LastScan(ctx context.Context, id, policy string) (time.Time, error) {
+	policies, err := a.Data(ctx, id, DataQuery{Kind: "sca"})
+	if err != nil {
+		return time.Time{}, err
+	}
+	for _, item := range policies.Items {
+		var scan struct {
+			Policy string    `json:"policy_id"`
+			End    time.Time `json:"end_scan"`
+		}
+		err := json.Unmarshal(item.JSON(), &scan)
+		if err == nil && scan.Policy == policy {
+			return scan.End, nil
+		}
+	}
+	return time.Time{}, nil
 }
 
 // hasNoDatabase reports whether err only says that an agent has never reported anything.
