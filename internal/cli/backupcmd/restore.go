@@ -124,7 +124,7 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 		return err
 	}
 	explanation := listFiles("replaces", plan.Replaced) + listFiles("deletes", plan.Deleted) +
-		listFiles("has no copy of", archive.LeftOut.Names()) + explain(plan, archive)
+		listFiles("has no copy of", archive.LeftOut.Names()) + explain(plan, archive) + explainAlerts(plan, archive)
 	if err := c.Confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}

@@ -54,10 +54,16 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 
 // explainMaster says which of a fixed master's data goes back.
 func explainMaster(p *recovery.Plan) (text string) {
-	if !p.IsRunning() {
-		text += "If this machine replaces another, that one must stay off, and no worker may have become the master.\n"
+	replaced := "If this machine replaces another, that one must stay off.\n"
+	loses := "The node loses"
+	if p.MayHaveWorkers() {
+		replaced = "If this machine replaces another, that one must stay off, and no worker may have become the master.\n"
+		loses = "This is a master: it and its workers lose"
 	}
-	text += "This is a master: it and its workers lose the groups and rules that are newer than the backup.\n" + clustercmd.UsersGoBack
+	if !p.IsRunning() {
+		text += replaced
+	}
+	text += loses + " the groups, rules, settings and other changes that are newer than the backup.\n" + clustercmd.UsersGoBack
 	for _, warning := range p.Warnings {
 		text += warning + "\n"
 	}
@@ -67,21 +73,43 @@ func explainMaster(p *recovery.Plan) (text string) {
 // explainAgents says which agents lose their keys, and which get them back.
 func explainAgents(p *recovery.Plan) (text string) {
 	list := func(names []string) string { return terminal.Printable(strings.Join(names, ", ")) }
+	ids := "The master may give the ids of newer agents again.\n"
+	howToKeep := ""
+	if p.MayHaveWorkers() {
+		ids = clustercmd.IDsAwaitWorkers
+		howToKeep = " To keep them, give a worker's etc/client.keys with --keys."
+	}
 	lost, returning := p.ChangedAgents()
 	if len(returning) > 0 {
 		count := terminal.Plural(len(returning), "removed agent")
 		text += fmt.Sprintf("The restore brings back %s: %.200s.\n", count, list(returning))
 	} else if len(lost) == 0 && !p.IsSameDisk() {
-		text += clustercmd.LaterChangesUnknown
+		text += clustercmd.LaterChangesUnknown + ids
 	}
 	if len(lost) > 0 {
 		text += fmt.Sprintf("%s must enrol again: %.200s.\n", terminal.Plural(len(lost), "newer agent"), list(lost))
 		return text + "To keep them, add --keys " + filepath.Join(p.Dir, layout.Keys) + ".\n"
 	}
 	if p.KeysFile == "" {
-		text += "Agents that have enrolled since then must enrol again. To keep them, give a worker's etc/client.keys with --keys.\n"
+		text += "Agents that have enrolled since then must enrol again." + howToKeep + "\n"
 	}
 	return text
+}
+
+// explainAlerts says which alerts the restored node lacks.
+func explainAlerts(p *recovery.Plan, archive *recovery.Archive) string {
+	const areLost = " are lost, unless this home, a bucket or OpenSearch has them.\n"
+	switch {
+	case archive.Kind == backup.Witness:
+		return ""
+	case !archive.Alerts && p.IsSameDisk():
+		return "The backup has no alerts; those in this home stay.\n"
+	case !archive.Alerts:
+		return "The backup has no alerts: all earlier alerts of this node" + areLost
+	case p.IsSameDisk() || p.IsMove():
+		return ""
+	}
+	return "The node's alerts since the backup" + areLost
 }
 
 func restoredText(r *recovery.Restored) string {

@@ -285,7 +285,7 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 		path, date) + UsersGoBack + retentionGoesBack
 	if s.Master == "" {
 		explanation += "That includes changes which other members still have. " +
-			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown
+			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown + IDsAwaitWorkers
 	}
 	dir, _ := home.Locate(c.Home)
 	switch {
@@ -310,6 +310,6 @@ const (
 	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; " +
 		"'testudo status' then says which.\n"
 	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, " +
-		"or whether the enrolment password was changed; repeat those changes. " +
-		"It may give the ids of newer agents again until a worker that knew them has connected.\n"
+		"or whether the enrolment password was changed; repeat those changes.\n"
+	IDsAwaitWorkers = "The master may give the ids of newer agents again until a worker that knew them has connected.\n"
 )

@@ -65,6 +65,9 @@ func decodeRecords(stored ledger.Records) records {
 	return all
 }
 
+// Nodes returns the sorted names of the nodes in the records of Table.
+func Nodes(stored ledger.Records) []string { return sorted.Keys(decodeRecords(stored)) }
+
 // commit stores the records that differ from those in saved.
 func (all records) commit(ctx context.Context, store *ledger.Store, saved records) error {
 	entries := store.All()

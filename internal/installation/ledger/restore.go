@@ -96,7 +96,8 @@ func (all Declarations) Restore(tables map[*Declaration]Restore, made time.Time)
 		r := tables[d]
 		isWorthWarning := len(r.Backup) > 0
 		if d.OnRestore.goesBack {
-			isWorthWarning = !r.IsMove
+			isUsed := len(r.Backup) > 0 || len(r.Present) > 0
+			isWorthWarning = isUsed && !r.IsMove
 		}
 		if isWorthWarning {
 			outcome.Warnings = append(outcome.Warnings, d.IfLost)

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 
+	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/layout"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
@@ -77,6 +79,25 @@ func (p *Plan) ChangedAgents() (lost, returning []string) {
 
 // IsSameDisk reports whether the home has run on since the backup.
 func (p *Plan) IsSameDisk() bool { return p.target.IsSameDisk }
+
+// IsMove reports whether the node seems to have been stopped since the backup.
+func (p *Plan) IsMove() bool { return p.target.IsMove }
+
+// MayHaveWorkers reports whether the backup or the home knows another node, or can't tell.
+func (p *Plan) MayHaveWorkers() bool {
+	archived, err := alertcoverage.Table.Read(p.archive.ReadTable)
+	if err != nil || len(archived) == 0 {
+		return true
+	}
+	present, err := alertcoverage.Table.Read(func(name string) ([]byte, error) {
+		return os.ReadFile(filepath.Join(p.Dir, name))
+	})
+	if err != nil {
+		return true
+	}
+	nodes := slices.Concat(alertcoverage.Nodes(archived), alertcoverage.Nodes(present))
+	return slices.ContainsFunc(nodes, func(name string) bool { return name != p.archive.Node })
+}
 
 func (p *Plan) renewTarget(ctx context.Context) (err error) {
 	if p.target, p.Warnings, err = targetFor(ctx, p.Options, p.archive.Contents); err != nil {
