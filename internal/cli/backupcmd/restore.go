@@ -19,8 +19,8 @@ import (
 // Restore implements "testudo restore".
 type Restore struct {
 	command.NodeFlags
-	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database; - is standard input, and needs --yes. With s3://BUCKET/PREFIX or file:///DIRECTORY, the newest backup there. Default: list the daily backups."`
-	List    bool   `xor:"mode" help:"Only list the backups at a URL."`
+	File    string `arg:"" optional:"" placeholder:"FILE" help:"An archive of 'testudo backup', or a daily backup of the agent database; - is standard input, and needs --yes. With a directory, s3://BUCKET/PREFIX or file:///DIRECTORY, the newest backup there. Default: list the daily backups."`
+	List    bool   `xor:"mode" help:"Only list the backups in a directory or at a URL."`
 	Check   bool   `xor:"mode" help:"Only verify the archive, and say what it holds."`
 	Cluster bool   `xor:"mode" help:"Take an elected cluster back: its keys, groups, rules, settings and users. Run it on the master."`
 	Keys    string `xor:"mode" placeholder:"FILE" help:"Give a fixed master this client.keys, such as a worker's, so that newer agents stay; - is standard input."`
@@ -41,10 +41,26 @@ func (c *Restore) Validate() error {
 	if c.File == "-" && c.Keys == "-" {
 		return errors.New("the archive and --keys can't both be standard input; give a file for one of them")
 	}
-	if c.List && !storeconfig.IsURL(c.File) {
-		return errors.New("--list needs a URL such as s3://backups/prod")
+	if c.List && !storeconfig.IsURL(directoryAsURL(c.File)) {
+		return errors.New("--list needs an existing directory, or a URL such as s3://backups/prod")
 	}
 	return c.check(c.File)
+}
+
+// directoryAsURL returns the file:// URL of a directory, and any other argument unchanged.
+func directoryAsURL(arg string) string {
+	if arg == "-" {
+		return arg
+	}
+	info, err := os.Stat(arg)
+	if err != nil || !info.IsDir() {
+		return arg
+	}
+	dir, err := filepath.Abs(arg)
+	if err != nil {
+		return arg
+	}
+	return storeconfig.Location{Path: dir}.String()
 }
 
 // open opens the archive, or a copy of it.
@@ -65,6 +81,7 @@ func (c *Restore) Run(e *command.Env) error {
 		list := dbListCmd{HomeFlag: c.HomeFlag, JSON: c.JSON}
 		return errors.Join(list.Run(e), command.CodeError(command.ExitUsage))
 	}
+	c.File = directoryAsURL(c.File)
 	if c.List {
 		return c.list(e)
 	}
