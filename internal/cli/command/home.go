@@ -25,6 +25,10 @@ type HomeFlag struct {
 // ErrNoHome is returned when a directory is missing or isn't a node's home.
 var ErrNoHome = errors.New("not a node's home")
 
+// noHomeRemedy names init last, because a new home has none of the agents' keys.
+const noHomeRemedy = "give its path with --home. If it is lost, bring it back with 'testudo restore BACKUP'. " +
+	"Only for a new installation, run 'testudo init'"
+
 // Locate returns the home directory and checks that it contains etc/ossec.conf. That
 // file isn't required if confFile names a replacement.
 func (h HomeFlag) Locate(confFile string) (string, error) {
@@ -32,8 +36,7 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("%s (%s) does not exist: %w; create one with 'testudo init' or give its path with --home",
-			dir, why, ErrNoHome)
+		return "", fmt.Errorf("%s (%s) does not exist: %w; %s", dir, why, ErrNoHome, noHomeRemedy)
 	case err != nil:
 		return "", fmt.Errorf("look for the home: %w", err)
 	case !info.IsDir():
@@ -48,11 +51,10 @@ func (h HomeFlag) Locate(confFile string) (string, error) {
 	if _, err := os.Stat(filepath.Join(dir, config.ConfPath)); errors.Is(err, fs.ErrNotExist) && !lastgood.Exists(dir) {
 		if child.IsInContainer() {
 			return "", fmt.Errorf("%s (%s) has no %s: %w; if the node is waiting to join, the container's log says why. "+
-				"Otherwise run 'testudo init'",
-				dir, why, config.ConfPath, ErrNoHome)
+				"Otherwise %s",
+				dir, why, config.ConfPath, ErrNoHome, noHomeRemedy)
 		}
-		return "", fmt.Errorf("%s (%s) has no %s: %w; create one with 'testudo init' or give its path with --home",
-			dir, why, config.ConfPath, ErrNoHome)
+		return "", fmt.Errorf("%s (%s) has no %s: %w; %s", dir, why, config.ConfPath, ErrNoHome, noHomeRemedy)
 	}
 	return dir, nil
 }

@@ -118,8 +118,9 @@ func examine(ctx context.Context, dir string, timeout time.Duration) Report {
 		return x.done()
 	}
 	if info == nil || !info.IsDir() {
-		x.add("home", Error, fmt.Sprintf("There is no home in %s.",
-			dir), "Create one with 'testudo init', or give its path with --home.")
+		x.add("home", Error, fmt.Sprintf("There is no home in %s.", dir),
+			"Give its path with --home. If it is lost, bring it back with 'testudo restore BACKUP'. "+
+				"Only for a new installation, run 'testudo init'.")
 		return x.done()
 	}
 	x.load(ctx)
@@ -235,7 +236,7 @@ func (x *exam) addConfigProblem(p config.Problem) {
 	case p.Severity == config.SeverityError:
 		remedy := "Correct " + p.File
 		if _, err := os.Stat(p.File); errors.Is(err, fs.ErrNotExist) {
-			remedy = "Put " + p.File + " back, or create a new home with 'testudo init'"
+			remedy = "Put " + p.File + " back, or run 'testudo restore BACKUP'. Only for a new installation, run 'testudo init'"
 		}
 		x.fail(remedy+"; 'testudo node -t' checks it again.", "%s", text).
 			quoting(p.Reason()).about(thisNode, selfcheck.SettingsInvalid.Name, "settings-held")

@@ -178,6 +178,7 @@ func TestExamine_StoppedNode(t *testing.T) {
 func TestExamine_NoHome(t *testing.T) {
 	r := Examine(t.Context(), filepath.Join(t.TempDir(), "none"))
 	wantFinding(t, r, "home", Error, "There is no home", "testudo init")
+	wantFinding(t, r, "home", Error, "There is no home", "testudo restore BACKUP")
 	if r.Worst != Error {
 		t.Error(r.Worst)
 	}
