@@ -151,7 +151,7 @@ func topTables(a *searchapi.Answer, width int) string {
 					columns[2].Title = "description"
 				}
 			}
-			rows = append(rows, []string{strconv.Itoa(v.Count), terminal.Printable(v.Value), terminal.Printable(v.Label)})
+			rows = append(rows, []string{strconv.Itoa(v.Count), terminal.Printable(v.Value), inOneLine(v.Label)})
 		}
 		for i := range rows {
 			rows[i] = rows[i][:len(columns)]

@@ -87,7 +87,7 @@ func (c *alertsInboxCmd) groupTable(a *searchapi.Answer, _ int) string {
 		g := &a.Groups[i]
 		rows[i] = []string{
 			alertclient.IDOf(g, c.State).String(), strconv.Itoa(g.Level), strconv.Itoa(g.Count), alertTime(g.Last),
-			terminal.Printable(g.AgentName), terminal.Printable(describeStanding(g.Inbox)), terminal.Printable(cmp.Or(g.Title, g.Description)),
+			terminal.Printable(g.AgentName), terminal.Printable(describeStanding(g.Inbox)), inOneLine(cmp.Or(g.Title, g.Description)),
 		}
 	}
 	return terminal.Table([]terminal.Column{

@@ -74,7 +74,7 @@ func (c *alertsInboxCmd) rowTable(a *searchapi.Answer) string {
 		r := &a.Rows[i]
 		lines = append(lines, []string{
 			alertclient.RowID(a, r, c.State), strconv.Itoa(r.Level), strconv.Itoa(r.Count), alertTime(r.Last),
-			terminal.Printable(hostsOf(r)), terminal.Printable(describeStanding(r.Inbox)), terminal.Printable(r.Title),
+			terminal.Printable(hostsOf(r)), terminal.Printable(describeStanding(r.Inbox)), inOneLine(r.Title),
 		})
 		lines = append(lines, detailsOf(r)...)
 	}
@@ -94,14 +94,14 @@ func hostsOf(r *searchapi.InboxRow) string {
 // detailsOf returns the lines below a row: the steps of an incident, or the values that only one host has.
 func detailsOf(r *searchapi.InboxRow) (lines [][]string) {
 	remark := func(host, text string) {
-		lines = append(lines, []string{"", "", "", "", terminal.Printable(host), "", "  " + terminal.Printable(text)})
+		lines = append(lines, []string{"", "", "", "", terminal.Printable(host), "", "  " + inOneLine(text)})
 	}
 	if r.Kind == alertsearch.IncidentRow {
 		for i := range r.Steps[:min(len(r.Steps), stepsShown)] {
 			s := &r.Steps[i]
 			lines = append(lines, []string{
 				"", strconv.Itoa(s.Level), strconv.Itoa(s.Count), alertTime(s.Last),
-				terminal.Printable(s.AgentName), "", "  " + terminal.Printable(s.Title),
+				terminal.Printable(s.AgentName), "", "  " + inOneLine(s.Title),
 			})
 		}
 		if n := len(r.Steps) - stepsShown; n > 0 {

@@ -95,7 +95,7 @@ func printEntries(e *command.Env, entries []*inbox.Entry) error {
 	for _, x := range entries {
 		head := fmt.Sprintf("%s UTC  %s %s %s of rule %d on %s: %s",
 			alertTime(x.Time), x.User, x.Action.Done(), terminal.Plural(x.Count, "alert"), x.Rule, x.AgentName, x.Description)
-		b.WriteString(terminal.Printable(head) + "\n")
+		b.WriteString(inOneLine(head) + "\n")
 		for line := range strings.Lines(x.Text) {
 			b.WriteString("    " + terminal.Printable(strings.TrimSuffix(line, "\n")) + "\n")
 		}

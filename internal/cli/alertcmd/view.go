@@ -71,7 +71,14 @@ func (l *alertLines) write(items []searchapi.Item) error {
 		for i, width := range l.widths {
 			fmt.Fprintf(&b, "%-*s  ", width, terminal.Printable(row[i]))
 		}
-		b.WriteString(terminal.Printable(row[len(l.widths)]) + "\n")
+		b.WriteString(inOneLine(row[len(l.widths)]) + "\n")
 	}
 	return l.Print(b.String())
+}
+
+// inOneLine joins the lines of an alert's text for a row of a table, and makes it harmless on a terminal.
+func inOneLine(text string) string {
+	lines := strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })
+	text = strings.Join(lines, "\n")
+	return terminal.OneLine(strings.ReplaceAll(text, "\t", " "))
 }
