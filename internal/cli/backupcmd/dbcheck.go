@@ -23,7 +23,7 @@ func (c *dbCheckCmd) Run(e *command.Env) error {
 	}
 	report, err := globaldb.Check(e.Ctx, dir)
 	if err != nil {
-		return fmt.Errorf("check the database of %s: %w", dir, err)
+		return fmt.Errorf("can't check the database of %s: %w", dir, err)
 	}
 	if c.JSON {
 		err = command.WriteJSON(e.Out, report)

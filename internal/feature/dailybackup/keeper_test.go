@@ -148,6 +148,7 @@ func TestKeeper_ProbesAfterARestore(t *testing.T) {
 		check.Must(t, NoteRestore(m.dir, m.wanted))
 		m.start()
 		m.want(time.Minute, 0, "missing doesn't exist")
+		m.want(0, 0, "can't use file://")
 
 		// In another store a backup is due, but begins only after a successful probe.
 		other := filepath.Join(t.TempDir(), "other")

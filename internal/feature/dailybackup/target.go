@@ -31,7 +31,7 @@ func (t *target) probe(ctx context.Context, c objectstore.Config, last Saved) er
 	err := objectstore.Probe(ctx, t.store, "testudo-probe")
 	t.works = err == nil
 	if err != nil {
-		return fmt.Errorf("check %s: %w", c.URL, err)
+		return fmt.Errorf("can't use %s: %w", c.URL, err)
 	}
 	return nil
 }

@@ -69,7 +69,7 @@ func (s *Sender) Resend(ctx context.Context, o ResendOptions) (*ResendReport, er
 	if d.Bulk != nil && !o.Force {
 		sign, err := indexer.FindCopies(ctx, index, noun, o.Since, o.Until)
 		if err != nil {
-			return nil, fmt.Errorf("check the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
+			return nil, fmt.Errorf("can't use the indexer as user %s: %w. %s", s.user, err, opensearch.Remedy(err))
 		}
 		if sign != "" {
 			return nil, fmt.Errorf("nothing was sent, because %s could be added twice: %s. To send them anyway, add --force",
