@@ -107,6 +107,8 @@ func TestItems_AreDoneOnlyIfTheyWork(t *testing.T) {
 		{"retention", Done, "", func(w *world) { w.Testudo.Retention.MaxSize = "70%" }},
 
 		{"backup", Waiting, "first backup", func(w *world) { w.backUp(nil) }},
+		{"backup", Waiting, "first backup", func(w *world) { w.backUp(&dailybackup.Status{Time: "03:30"}) }},
+		{"backup", Waiting, "is at 03:30", func(w *world) { w.backUp(&dailybackup.Status{Time: "03:30", AwaitsTime: true}) }},
 		{"backup", Failing, "access denied", func(w *world) { w.backUp(&dailybackup.Status{Last: saved, Error: "access denied"}) }},
 		{"backup", Done, "", func(w *world) { w.backUp(&dailybackup.Status{Last: saved}) }},
 

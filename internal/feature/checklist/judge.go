@@ -126,6 +126,9 @@ func (m *Master) backup(context.Context) (State, string) {
 	switch {
 	case st != nil && st.Error != "":
 		return Failing, "The backup fails: " + st.Error + "."
+	case st != nil && st.Last.URL == "" && st.AwaitsTime:
+		return Waiting, "The next backup is at " + st.Time + ", by the master's clock. " +
+			"A restored master waits until then, so that an old state doesn't become the newest backup at once."
 	case st == nil || st.Last.URL == "":
 		return Waiting, "This master hasn't finished its first backup yet."
 	case st.Last.IsLocal:

@@ -114,6 +114,9 @@ func TestKeeper_BacksUpOnceADay(t *testing.T) {
 		check.Must(t, NoteRestore(m.dir, m.wanted))
 		m.start()
 		m.want(20*time.Hour, 0, "")
+		if !m.Status().AwaitsTime {
+			t.Error("the status doesn't say that the restored master waits")
+		}
 		m.want(4*time.Hour, 1, "")
 	})
 }

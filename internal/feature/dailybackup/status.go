@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"testudo/internal/cluster/exchange/health"
 	"testudo/internal/platform/objectstore"
@@ -76,6 +77,8 @@ type Status struct {
 	Last     Saved             `json:"last,omitzero"`   // latest backup of this node
 	Error    string            `json:"error,omitempty"` // of the latest attempt with these settings
 	Failures map[string]uint64 `json:"failures"`        // by cause
+
+	AwaitsTime bool `json:"-"` // no backup is due before Time, as after a restore
 }
 
 // Status returns nil unless the node is a master with a daily backup.
@@ -90,6 +93,8 @@ func (k *Keeper) Status() *Status {
 		Time:     k.settings.Time,
 		Last:     k.record.in(k.settings),
 		Failures: maps.Clone(k.failures),
+
+		AwaitsTime: !k.record.isDue(k.settings, time.Now()),
 	}
 	if k.outcome.err != nil && k.outcome.store == k.settings.Store {
 		s.Error = terminal.Printable(k.outcome.err.Error())
