@@ -78,7 +78,8 @@ func (f Files) check(cfg *config.Config) []config.Problem {
 	emptied := f.Emptied(cfg.Home)
 	problems := make([]config.Problem, len(emptied))
 	for i, name := range emptied {
-		text := "the file was emptied or deleted; put it back, as 'testudo config rollback' does on a master"
+		text := "the file was emptied or deleted; on a master, put it back with 'testudo config rollback'. " +
+			"On another node, take it from " + layout.LastGoodSettings + ", as docs/reference/configuration.md#an-emptied-file shows"
 		if name != config.ConfPath {
 			text += ". If it is intended, run 'testudo files --accept'"
 		}

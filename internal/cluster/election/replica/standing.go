@@ -86,7 +86,9 @@ func (r *Replica) suspend(id identity, suspension string) {
 	})
 	if first {
 		r.cfg.Log.Warn("This node doesn't vote until a master has admitted it again: " + suspension +
-			". If no master can be elected without it, see 'testudo ctl masters promote --help'")
+			". If it is a clone, give it an empty home and join under another name. " +
+			"If a clone and its original share a DNS name, stop the clone, correct the name's addresses and restart the original. " +
+			"If no master can be elected without it, see 'testudo ctl masters promote --help'")
 	}
 }
 

@@ -49,6 +49,9 @@ func TestClone_IsRefusedWhileTheOriginalRuns(t *testing.T) {
 						c.wantNoMaster("x")
 						c.awaitProblem(clone, "two nodes have the name "+original)
 						c.put(lease, "the term goes on")
+						if log := clone.log.String(); !strings.Contains(log, "give it an empty home") {
+							c.t.Errorf("the clone's log has no remedy:\n%s", log)
+						}
 					})
 				})
 			}
