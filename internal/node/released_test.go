@@ -75,9 +75,7 @@ func TestReleasedHomes(t *testing.T) {
 	port := freeport.New(t)
 	dir := unpackReleased(t, port)
 	for _, name := range []string{"master", "worker"} {
-		if _, err := home.Prepare(filepath.Join(dir, name)); err != nil {
-			t.Fatal(err)
-		}
+		home.MakeWorkDirectories(filepath.Join(dir, name))
 		c, problems := config.Load(config.LoadOptions{Home: filepath.Join(dir, name)})
 		if len(problems) > 0 {
 			t.Fatal(problems)

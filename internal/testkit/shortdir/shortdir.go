@@ -31,5 +31,9 @@ func New(t testing.TB) string {
 			t.Error(err)
 		}
 	})
+	// If root runs the tests on a machine with the account "wazuh", that account gets the homes in here.
+	if err := os.Chmod(dir, 0o711); err != nil { //nolint:gosec // others can't list it
+		t.Fatal(err)
+	}
 	return dir
 }
