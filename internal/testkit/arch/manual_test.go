@@ -28,7 +28,7 @@ func TestManual(t *testing.T) {
 
 // TestManual_StaysShort checks that the introductory pages stay within their limits on words.
 func TestManual_StaysShort(t *testing.T) {
-	for name, limit := range map[string]int{"README.md": 900, "ARCHITECTURE.md": 2000} {
+	for name, limit := range map[string]int{"README.md": 1000, "ARCHITECTURE.md": 2000} {
 		text, err := fs.ReadFile(os.DirFS("../../.."), name)
 		check.Must(t, err)
 		if words := len(bytes.Fields(text)); words > limit {

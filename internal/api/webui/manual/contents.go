@@ -11,7 +11,7 @@ var tasks = []struct {
 	{"Get events", []string{"enrolment.md", "agents.md", "get-logs-in.md", "shippers.md"}},
 	{"Find weak spots", []string{"vulnerabilities.md", "files-and-policies.md", "coverage.md", "fleet.md"}},
 	{"Detect", []string{"detect.md", "alerts.md", "writing-rules.md", "sigma.md", "ruleset.md"}},
-	{"Respond and notify", []string{"active-response.md", "notifications.md", "opensearch.md"}},
+	{"Respond and notify", []string{"break-in.md", "active-response.md", "notifications.md", "opensearch.md"}},
 	{"Keep your data", []string{"backup.md", "disasters.md", "disk.md", "bucket.md"}},
 	{"Run a cluster", []string{"cluster.md", "operating.md", "upgrading.md", "failover.md", "haproxy.md", "files.md"}},
 	{"Find a fault", []string{"troubleshooting.md", "monitoring.md", "performance.md"}},
