@@ -32,7 +32,7 @@ func New(t testing.TB) string {
 		}
 	})
 	// If root runs the tests on a machine with the account "wazuh", that account gets the homes in here.
-	if err := os.Chmod(dir, 0o711); err != nil { //nolint:gosec // others can't list it
+	if err := os.Chmod(dir, 0o711); err != nil {
 		t.Fatal(err)
 	}
 	return dir
