@@ -18,6 +18,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/status"
+	"testudo/internal/platform/timeorder"
 )
 
 const (
@@ -143,7 +144,7 @@ func (b *Builder) Run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-changed:
-			if soon := later(time.Now().Add(debounce), rest); soon.Before(due) {
+			if soon := timeorder.Later(time.Now().Add(debounce), rest); soon.Before(due) {
 				due = soon
 				timer.Reset(time.Until(due))
 			}
@@ -159,13 +160,6 @@ func (b *Builder) Run(ctx context.Context) error {
 			timer.Reset(next)
 		}
 	}
-}
-
-func later(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return b
-	}
-	return a
 }
 
 // round runs one Scan and reports the outcome in the log and the node's health. again

@@ -1,9 +1,7 @@
 package fleetcmd
 
 import (
-	"fmt"
 	"strconv"
-	"strings"
 
 	"testudo/internal/api/functions/fleetapi"
 	"testudo/internal/cli/command"
@@ -79,12 +77,7 @@ var uncoveredAgents = list[fleetapi.AgentUncovered]{
 
 // firstOf joins the first names of a list that has total names in all.
 func firstOf(names []string, total int) string {
-	names = names[:min(len(names), namesInCell)]
-	text := strings.Join(names, ", ")
-	if total > len(names) {
-		text += fmt.Sprintf(" and %d more", total-len(names))
-	}
-	return text
+	return terminal.ListSome(names[:min(len(names), namesInCell)], total)
 }
 
 // describeUncovered is empty for an ordinary package, whose advice stands once below the table.

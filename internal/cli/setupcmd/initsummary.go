@@ -16,6 +16,7 @@ import (
 	"testudo/internal/node/preflight"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/setup"
+	"testudo/internal/platform/terminal"
 )
 
 // madeHome renders a home that has been created or completed.
@@ -81,10 +82,8 @@ func (m madeHome) files(verbose bool) string {
 		return ""
 	case len(m.Created) == 0:
 		return "Nothing was missing."
-	case len(m.Created) > maxNames:
-		return fmt.Sprintf("Added %s and %d more.", strings.Join(m.Created[:maxNames], ", "), len(m.Created)-maxNames)
 	}
-	return "Added " + strings.Join(m.Created, ", ") + "."
+	return "Added " + terminal.ListFirst(m.Created, maxNames) + "."
 }
 
 // fileList returns a line for each created or kept file, and one for the whole shipped ruleset.

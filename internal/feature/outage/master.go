@@ -18,6 +18,7 @@ import (
 	"testudo/internal/platform/distinct"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/timeorder"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -250,7 +251,7 @@ func (m *Master) endedBy(start time.Time, r record) records {
 		return records{r}
 	}
 	own := m.cfg.Uptime.report()
-	own.Now = earlier(own.Now, start)
+	own.Now = timeorder.Earlier(own.Now, start)
 	return records{r}.asOf(own)
 }
 

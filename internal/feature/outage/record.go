@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/platform/distinct"
+	"testudo/internal/platform/timeorder"
 )
 
 // maxOutages bounds the records. Beyond it, the oldest ones are joined.
@@ -101,11 +102,11 @@ func (r record) asOf(own report) (_ record, exists bool) {
 	if r.endsInFuture(own.Now) {
 		for _, s := range own.Uptimes {
 			if s.Until.Sub(r.From) > tolerance {
-				r.Until = earlier(r.Until, s.From)
+				r.Until = timeorder.Earlier(r.Until, s.From)
 			}
 		}
 	}
-	r.Until = earlier(r.Until, own.Now)
+	r.Until = timeorder.Earlier(r.Until, own.Now)
 	return r, r.length() >= minOutage
 }
 
@@ -139,7 +140,7 @@ func (all records) tidied() records {
 		all = all[1:]
 		all[0] = record{
 			From:        a.From,
-			Until:       later(a.Until, b.Until),
+			Until:       timeorder.Later(a.Until, b.Until),
 			Joined:      a.Joined + b.Joined + 1,
 			IsAnnounced: true,
 			IsAccepted:  !a.outage().IsOpen() && !b.outage().IsOpen(),

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/statefile"
+	"testudo/internal/platform/timeorder"
 	"testudo/internal/platform/wakeup"
 )
 
@@ -252,7 +253,7 @@ func (u *Uptime) end(isPlanned bool) {
 
 // present returns the present uptime. It includes the time that a step forward has skipped.
 func (u *Uptime) present() span {
-	return span{From: earlier(u.began.wall, u.measuredStart(u.seen)), Until: u.seen.wall}
+	return span{From: timeorder.Earlier(u.began.wall, u.measuredStart(u.seen)), Until: u.seen.wall}
 }
 
 // measuredStart returns when the present uptime began, if the wall clock is right now.
@@ -266,7 +267,7 @@ func (u *Uptime) lastSign(now time.Time) time.Time {
 	h := &u.history
 	corrected := h.Last.Add(h.Setback)
 	if h.Setback > 0 && now.Sub(corrected).Abs() < h.Setback/100 {
-		return earlier(corrected, now)
+		return timeorder.Earlier(corrected, now)
 	}
 	return h.Last
 }
@@ -355,8 +356,8 @@ func (u *Uptime) report() report {
 	limit := r.Now // an uptime that has ended by a clock that was ahead must not cover later ones
 	for i := range slices.Backward(r.Uptimes) {
 		s := &r.Uptimes[i]
-		s.Until = earlier(s.Until, limit)
-		limit = earlier(s.From, limit)
+		s.Until = timeorder.Earlier(s.Until, limit)
+		limit = timeorder.Earlier(s.From, limit)
 	}
 	r.Uptimes = slices.DeleteFunc(r.Uptimes, func(s span) bool { return s.length() < 0 })
 	return r

@@ -1,12 +1,11 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/terminal"
 )
 
 // TrustGoesBack is the warning for a backup whose trusted addresses aren't known before the restore.
@@ -43,8 +42,5 @@ func addressesExcept(list, other *trust.List) string {
 			names = append(names, e.Address())
 		}
 	}
-	if len(names) > maxNamedAddresses {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamedAddresses], ", "), len(names)-maxNamedAddresses)
-	}
-	return strings.Join(names, ", ")
+	return terminal.ListFirst(names, maxNamedAddresses)
 }

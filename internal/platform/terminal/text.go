@@ -42,6 +42,20 @@ func Plural(n int, word string) string {
 	return fmt.Sprintf("%d %ss", n, word)
 }
 
+// ListFirst joins the first names, up to most of them, and counts the others: "a, b and 3 more".
+func ListFirst(names []string, most int) string {
+	return ListSome(names[:min(len(names), most)], len(names))
+}
+
+// ListSome is like ListFirst, for the first names of a list that has total names in all.
+func ListSome(names []string, total int) string {
+	text := strings.Join(names, ", ")
+	if total > len(names) {
+		text += fmt.Sprintf(" and %d more", total-len(names))
+	}
+	return text
+}
+
 // OrDash returns text, or "-" if it is empty.
 func OrDash(text string) string { return cmp.Or(text, "-") }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/enrol/enrolment"
+	"testudo/internal/platform/timeorder"
 )
 
 const (
@@ -46,7 +47,7 @@ func readRequest(in io.Reader, end time.Time, until func(time.Time) error, heard
 		case reached == complete, len(line) == enrolment.MaxLine:
 			return line, nil
 		case reached == maybeComplete:
-			err = until(earlier(end, time.Now().Add(settleTime)))
+			err = until(timeorder.Earlier(end, time.Now().Add(settleTime)))
 		default:
 			err = until(end)
 		}
@@ -67,13 +68,6 @@ func readEnded(n int, err error) error {
 		return errNothing
 	}
 	return nil
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 const (

@@ -10,6 +10,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/statefile"
+	"testudo/internal/platform/timeorder"
 )
 
 const (
@@ -44,16 +45,9 @@ func (m *Master) loadHolds() {
 	settled := time.Now().Add(-settleTime) // backdated, so that conflicting requests don't wait for a confirmation
 	for _, saved := range left {
 		if e, exists := m.cfg.Keys.ByID(saved.ID); exists {
-			m.holds.add(e, earlier(saved.Since, settled), earlier(saved.Since, time.Now()))
+			m.holds.add(e, timeorder.Earlier(saved.Since, settled), timeorder.Earlier(saved.Since, time.Now()))
 		}
 	}
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }
 
 // holdAfterCrash marks the agents that were added just before the previous process
@@ -67,7 +61,7 @@ func (m *Master) holdAfterCrash() {
 	settled := time.Now().Add(-settleTime)
 	m.cfg.Keys.Each(func(e keystore.Entry) bool {
 		if !e.Added.IsZero() && !e.Added.Before(modified.Add(-crashWindow)) && !e.Added.After(modified.Add(clockSlack)) {
-			m.holds.add(e, settled, earlier(e.Added.Add(time.Second), time.Now())) // add a second, because Added is rounded down to whole seconds
+			m.holds.add(e, settled, timeorder.Earlier(e.Added.Add(time.Second), time.Now())) // add a second, because Added is rounded down to whole seconds
 		}
 		return true
 	})

@@ -3,7 +3,8 @@ package rulecheck
 import (
 	"fmt"
 	"slices"
-	"strings"
+
+	"testudo/internal/platform/terminal"
 )
 
 // Name identifies a kind of finding. Names are stable: people use them in scripts and
@@ -139,9 +140,4 @@ func (f *Finding) causedBy(places ...Place) { f.Causes = append(f.Causes, places
 const maxListed = 6
 
 // enumerate joins items as "a, b, c", listing at most maxListed of them.
-func enumerate(items []string) string {
-	if len(items) > maxListed {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
-	}
-	return strings.Join(items, ", ")
-}
+func enumerate(items []string) string { return terminal.ListFirst(items, maxListed) }

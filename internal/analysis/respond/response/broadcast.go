@@ -9,6 +9,7 @@ import (
 
 	"testudo/internal/analysis/alerts/agentlabels"
 	"testudo/internal/analysis/respond/guard"
+	"testudo/internal/platform/terminal"
 )
 
 // This file sends a command to all agents of the cluster, or to those of some groups.
@@ -107,13 +108,5 @@ func (r *Responder) noteAbsent(command string, ids []string) {
 	}
 	r.absent.Add(uint64(len(ids)))
 	r.absences.Log(r.c.Log, slog.LevelInfo, "Agents that aren't connected miss the active response "+command+".",
-		slog.String("agents", nameSome(ids)))
-}
-
-// nameSome returns the first ids, and the number of the others.
-func nameSome(ids []string) string {
-	if len(ids) <= maxNamed {
-		return strings.Join(ids, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(ids[:maxNamed], ", "), len(ids)-maxNamed)
+		slog.String("agents", terminal.ListFirst(ids, maxNamed)))
 }

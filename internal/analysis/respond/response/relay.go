@@ -16,6 +16,7 @@ import (
 	"testudo/internal/platform/dotted"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/terminal"
 )
 
 // Command is a response for agents of other nodes.
@@ -108,7 +109,7 @@ func (m *message) forRelay(agents []agentRow) (commands []Command, refusal error
 	add(recent, alert)
 	add(early, shellCharacters.Replace(alert))
 	if len(tooOld) > 0 {
-		refusal = fmt.Errorf("other nodes can't pass a command to agents older than 4.2.0: %s", nameSome(tooOld))
+		refusal = fmt.Errorf("other nodes can't pass a command to agents older than 4.2.0: %s", terminal.ListFirst(tooOld, maxNamed))
 	}
 	return commands, refusal
 }
@@ -156,7 +157,7 @@ func (r *Responder) relay(ctx context.Context, c Command) {
 		for i, id := range c.Agents {
 			ids[i] = fmt.Sprintf("%03d", id)
 		}
-		r.failIf(c.Name, fmt.Errorf("no other node took the command for agent %s: %w", nameSome(ids), err))
+		r.failIf(c.Name, fmt.Errorf("no other node took the command for agent %s: %w", terminal.ListFirst(ids, maxNamed), err))
 		return
 	}
 	r.sent.Add(uint64(relayed.Sent))
@@ -164,13 +165,13 @@ func (r *Responder) relay(ctx context.Context, c Command) {
 		switch code := missed.Err.Code; {
 		case code == errcode.BlockRefused:
 			r.whiteListed.Add(uint64(len(missed.IDs)))
-			r.spared.Log(r.c.Log, slog.LevelInfo, "No active response on agent "+nameSome(missed.IDs)+": "+logging.Cut(missed.Err.Error()))
+			r.spared.Log(r.c.Log, slog.LevelInfo, "No active response on agent "+terminal.ListFirst(missed.IDs, maxNamed)+": "+logging.Cut(missed.Err.Error()))
 		case c.isForMany && (code == errcode.AgentInactive || code == errcode.UnknownAgent):
 			r.noteAbsent(c.Name, missed.IDs)
 		case code == errcode.UnknownNode:
-			r.failIf(c.Name, fmt.Errorf("it didn't reach the agents of %s, because that node isn't connected", nameSome(missed.IDs)))
+			r.failIf(c.Name, fmt.Errorf("it didn't reach the agents of %s, because that node isn't connected", terminal.ListFirst(missed.IDs, maxNamed)))
 		default:
-			r.failIf(c.Name, fmt.Errorf("it didn't reach %s: %w", nameSome(missed.IDs), missed.Err))
+			r.failIf(c.Name, fmt.Errorf("it didn't reach %s: %w", terminal.ListFirst(missed.IDs, maxNamed), missed.Err))
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"testudo/internal/platform/sqlitedb"
+	"testudo/internal/platform/timeorder"
 )
 
 // subject names the tokens that a revocation applies to.
@@ -34,19 +35,12 @@ const exactTimes = `CREATE TABLE IF NOT EXISTS testudo_revocations (
 func (s *Snapshot) RevokedUntil(u *User, roles []int, runAs bool) time.Time {
 	until := s.revoked[subject{scopeUser, u.ID}]
 	for _, id := range slices.Concat(roles, u.Roles) {
-		until = later(until, s.revoked[subject{scopeRole, id}])
+		until = timeorder.Later(until, s.revoked[subject{scopeRole, id}])
 	}
 	if runAs {
-		until = later(until, s.revoked[subject{scopeRunAs, 0}])
+		until = timeorder.Later(until, s.revoked[subject{scopeRunAs, 0}])
 	}
 	return until
-}
-
-func later(a, b time.Time) time.Time {
-	if b.After(a) {
-		return b
-	}
-	return a
 }
 
 // loadRevocations reads the token revocations from Wazuh's tables, which store whole
@@ -73,7 +67,7 @@ func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
 		if at.Unix() != second {
 			at = time.Unix(second+1, 0).Add(-time.Microsecond)
 		}
-		s.revoked[who] = later(s.revoked[who], at)
+		s.revoked[who] = timeorder.Later(s.revoked[who], at)
 		return nil
 	})
 }
@@ -141,7 +135,7 @@ func (tx *Tx) inheritRevocations(id int) error {
 	var latest time.Time
 	for who, at := range tx.Before.revoked {
 		if who.scope == scopeUser && tx.Before.Users[who.id] == nil {
-			latest = later(latest, at)
+			latest = timeorder.Later(latest, at)
 		}
 	}
 	if latest.IsZero() {
@@ -155,7 +149,7 @@ func (tx *Tx) inheritRevocations(id int) error {
 func (s *Snapshot) revocationTime() time.Time {
 	at := time.Now().Truncate(time.Microsecond)
 	for _, earlier := range s.revoked {
-		at = later(at, earlier.Add(time.Microsecond))
+		at = timeorder.Later(at, earlier.Add(time.Microsecond))
 	}
 	return at
 }

@@ -8,6 +8,7 @@ import (
 	"testudo/internal/analysis/alerts/alertbucket"
 	"testudo/internal/analysis/alerts/alertquery"
 	"testudo/internal/platform/terminal"
+	"testudo/internal/platform/timeorder"
 )
 
 // Cause says why alerts are gone.
@@ -62,7 +63,7 @@ func (c Caveat) And(other Caveat) Caveat {
 	}
 	both := Caveat{Text: c.Text + " " + other.Text}
 	if !c.Until.IsZero() && !other.Until.IsZero() {
-		both.Until = later(c.Until, other.Until)
+		both.Until = timeorder.Later(c.Until, other.Until)
 	}
 	return both
 }

@@ -11,6 +11,7 @@ import (
 	"testudo/internal/analysis/dayfile"
 	"testudo/internal/installation/trustedtime"
 	"testudo/internal/platform/terminal"
+	"testudo/internal/platform/timeorder"
 )
 
 // This file names the alerts that a wrong clock has dated outside a search's period
@@ -81,17 +82,17 @@ func (r *request) misdatings(spells []trustedtime.Spell, present time.Time) (fou
 	}
 
 	for _, spell := range spells {
-		m := misdating{since: later(since.Add(spell.Off), spell.From), until: spell.To, off: spell.Off}
+		m := misdating{since: timeorder.Later(since.Add(spell.Off), spell.From), until: spell.To, off: spell.Off}
 		if r.Until != "" {
-			m.until = earlier(m.until, until.Add(spell.Off))
+			m.until = timeorder.Earlier(m.until, until.Add(spell.Off))
 		}
 		switch {
 		case spell.Off < 0:
-			m.until = earlier(m.until, since)
+			m.until = timeorder.Earlier(m.until, since)
 		case until.IsZero():
 			continue
 		default:
-			m.since = later(m.since, until)
+			m.since = timeorder.Later(m.since, until)
 		}
 		if m.since.Before(m.until) {
 			found = append(found, m)
@@ -141,9 +142,6 @@ func (r *round) misdatedGaps() (gaps []Gap) {
 	}
 	return gaps
 }
-
-func earlier(a, b time.Time) time.Time { return slices.MinFunc([]time.Time{a, b}, time.Time.Compare) }
-func later(a, b time.Time) time.Time   { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }
 
 // checkMisdated reports the matches that the job has missed because of their times.
 func (j *job) checkMisdated(ctx context.Context) {

@@ -195,10 +195,7 @@ func (c *Coverage) explain(l Lack, maxNames int) string {
 	for i := range names {
 		names[i] = strings.TrimSpace(l.Agents[i].ID + " " + l.Agents[i].Name)
 	}
-	list := strings.Join(names, ", ")
-	if l.Count > len(names) {
-		list += fmt.Sprintf(" and %d more", l.Count-len(names))
-	}
+	list := terminal.ListSome(names, l.Count)
 	verdict := "not covered"
 	switch {
 	case l.IsPartial:

@@ -2,12 +2,12 @@ package health
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"testudo/internal/platform/sorted"
+	"testudo/internal/platform/terminal"
 )
 
 // SettleTime is how long a worker may take to get a change, or to check its files after it has
@@ -95,11 +95,7 @@ const maxListed = 5
 
 // ListNodes joins the names that come first in the alphabet, and counts the rest.
 func ListNodes(names []string) string {
-	names = sorted.Strings(slices.Values(names))
-	if len(names) > maxListed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
-	}
-	return strings.Join(names, ", ")
+	return terminal.ListFirst(sorted.Strings(slices.Values(names)), maxListed)
 }
 
 // Assessment is the verdict on a cluster. The web UI, "status", "doctor" and the cluster's alerts
