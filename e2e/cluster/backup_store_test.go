@@ -206,7 +206,7 @@ func TestBackup_KeepsItsSecretsFromWorkers(t *testing.T) {
 		{"url: s3://vault, credentials_file: etc/none", "can't make the daily backup", true},
 	} {
 		e2e.Put(t, n, layout.Settings, base+"backup: {"+test.section+", "+server+"}\n")
-		wantOutput(t, test.starts, test.want, "node", "-t", "--home", n.Home)
+		wantOutput(t, test.starts, test.want, "node", "-t", "-r", "--home", n.Home)
 	}
 	wantOutput(t, false, "lies inside bucket.url", "backup", "s3://all/prod", "--home", n.Home)
 }

@@ -23,7 +23,9 @@ var laterReads = []string{
 }
 
 // ownTags are the tags of the operations that Wazuh lacks.
-var ownTags = []string{"Alerts", "Checklist", "Coverage", "Destinations", "Files", "Fleet", "Silences", "Sources"}
+var ownTags = []string{
+	"Alerts", "Blocks", "Checklist", "Coverage", "Destinations", "Files", "Fleet", "Settings", "Silences", "Sources", "Trust",
+}
 
 // plainReads returns a request for each GET operation. An operation on an agent or a node
 // gets two requests: one for the Testudo worker and one for the Wazuh worker.
@@ -34,7 +36,7 @@ func plainReads() (requests []string) {
 		"{component}", "com", "{configuration}", "internal", "{requirement}", "gdpr", "{policy_id}", "cis", "{field}", "cve",
 	)
 	for _, op := range contract.All() {
-		isOwn := slices.Contains(ownTags, op.Tag) || op.ID == "getCommandReport"
+		isOwn := slices.Contains(ownTags, op.Tag) || op.ID == "getCommandReport" || op.ID == "listAPITokens"
 		if op.Method != http.MethodGet || op.Credentials == contract.Basic || slices.Contains(laterReads, op.ID) || isOwn {
 			continue
 		}

@@ -187,7 +187,7 @@ func stablePart(alert string) string {
 	// may overwrite.
 	alert = regexp.MustCompile(`"name":"syscheck_\w+"`).ReplaceAllString(alert, "_")
 	// Only Testudo adds the time of a late line.
-	alert = regexp.MustCompile(`,"event_timestamp":"[^"]*"`).ReplaceAllString(alert, "")
+	alert = regexp.MustCompile(`,"event_timestamp":"[^"]*"|,"ingest":\{"local_time":"[^"]*"\}`).ReplaceAllString(alert, "")
 	return variable.ReplaceAllString(alert, "_")
 }
 

@@ -41,7 +41,7 @@ func TestPage(t *testing.T) {
 
 		their := "/page/nodes/" + c.workers[1].name
 		views := map[string]string{
-			"/page/nodes": "Wazuh 4.7.5</td>", their: "is connected.", "/page/groups?q=def": "In sync", "/page/rules": "Your files",
+			"/page/nodes": "Wazuh 4.7.5</td>", their: "is connected.", "/page/groups?q=def": "In sync", "/page/rules": "local_rules.xml",
 		}
 		if c.master.impl == theirs {
 			c.master.exec("global insert-agent-group default") // by hand, because wazuh-modulesd isn't running

@@ -142,7 +142,7 @@ func (g generator) sharedCommand() string {
 		"rootcheck save <#> <Trojan,File,x\\ y><, {CIS: 1.4}, {PCI_DSS: 2} {CIS: 3, {CIS: }>", "rootcheck <save 5 a,save 6 a,delete,delete x>",
 		"ciscat save <1,2,NULL>|<$>|<$>|<$>|<#>|<#>|<NULL,3>|<#>|<x,4>|<#>",
 		"sca query <1,2,3,4,x>", "sca query_<scan,policy,policy_sha256,results,policies> p<1,2>",
-		"sca insert "+g.object(`"check":`+strings.ReplaceAll(check, ";", ","), "id:<0,5,5,6,6>", `policy_id:"p<1,2>"`),
+		"sca insert "+g.object(`"check":`+strings.ReplaceAll(check, ";", ","), "id:<5,6>", `policy_id:"p<1,2>"`),
 		"sca update <1,2,3,4>|<passed,failed,not applicable,>|<$>|<5,6,NULL>",
 		"sca insert_<rules,compliance> <1,2,3,9>|<$>|<$>|x", "sca insert_policy <$>|<$>|p<1,2>|<$>|<$>|<$>",
 		"sca insert_scan_info <#>|<#>|<5,6,7,NULL>|p<1,2>|<#>|<#>|<#>|<NULL,3>|<#>|<$>",

@@ -58,10 +58,6 @@ func (a *API) runLogtest(ctx context.Context, c *dapi.Call, args logtestArgs) (r
 		parameters["token"] = args.Token
 	}
 	answer, err := a.askLogtest(ctx, "log_processing", parameters)
-	if err != nil {
-		return nil, err
-	}
-	answer, err = editMember(answer, timeInUTC, "data", "output", "timestamp")
 	if err == nil && !c.Permissions.AllowsAll("agent:read", agentID) {
 		answer, err = editMember(answer, hideSilence, "data", "output", "rule")
 	}
@@ -94,7 +90,7 @@ func (a *API) endLogtest(ctx context.Context, c *dapi.Call, args sessionArgs) (r
 // with an error.
 const maxLogtestBytes = 1 << 20
 
-// askLogtest sends a command to the logtest socket and returns the whole reply.
+// askLogtest sends a command to the logtest socket and returns the whole reply, with its time in UTC.
 func (a *API) askLogtest(ctx context.Context, command string, parameters map[string]any) (json.RawMessage, error) {
 	request, err := newMessage(command, parameters)
 	if err != nil {
@@ -120,7 +116,7 @@ func (a *API) askLogtest(ctx context.Context, command string, parameters map[str
 	case result.HasTypeMarker(answer):
 		return nil, errcode.New(errcode.LogtestRefused, "the event has a field name that the cluster protocol reserves")
 	}
-	return answer, nil
+	return editMember(answer, timeInUTC, "data", "output", "timestamp")
 }
 
 // timeInUTC converts an alert's timestamp to UTC in the API's format.
