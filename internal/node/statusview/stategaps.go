@@ -43,7 +43,7 @@ func (s StateGaps) Explain() health.Finding {
 	return f
 }
 
-// describeTables says what a few tables hold, or counts them if they are many.
+// describeTables returns the descriptions of a few tables, or the number of many.
 func describeTables(tables []ledger.Table) string {
 	const maxDescribed = 3
 	if len(tables) > maxDescribed {

@@ -18,7 +18,7 @@ import (
 
 const (
 	filePrefix = ruleset.SilencePrefix
-	// The ids of silences lie above those that people usually choose.
+	// The ids of silences lie above the range that people use for their own rules.
 	firstID, lastID = 900001, 999999
 	// maxPattern is the longest text of an element that Wazuh nodes also take.
 	maxPattern = 2047
