@@ -160,6 +160,12 @@ func (a alert) auditdShows(technique string) bool {
 	return a.Location == auditLog && slices.Contains(a.Rule.Groups, "sigma") && slices.Contains(a.Rule.Mitre.ID, technique)
 }
 
+// isSlowStart reports whether the alert says that the node needed long to load its rules. That is
+// true under emulation, so it is no false positive.
+func (a alert) isSlowStart() bool {
+	return a.Location == "testudo-health" && strings.HasSuffix(a.Rule.Description, "The node isn't ready for agents")
+}
+
 // alertReader returns each alert of the guest's node once.
 type alertReader struct {
 	seen  map[string]bool // lines of the alerts' files
@@ -197,7 +203,7 @@ func (r *alertReader) staysQuiet(work func(shell), tolerated ...string) func(she
 		counts := map[string]int{}
 		for _, a := range r.next(sh) {
 			counts[a.Rule.ID]++
-			if !slices.Contains(tolerated, a.Rule.ID) {
+			if !slices.Contains(tolerated, a.Rule.ID) && !a.isSlowStart() {
 				sh.t.Errorf("a false positive: %v\n%s", a, a.FullLog)
 			}
 		}
