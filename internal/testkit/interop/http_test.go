@@ -150,8 +150,9 @@ var otherBodies = []string{
 var otherOutcomes = []string{
 	`^GET /cluster/w2/stats/analysisd`,                            // Wazuh looks for this file under the home path of the node that got the request
 	`^GET /manager/(daemons|logs|configuration/|stats/analysisd)`, // the Wazuh nodes run without these daemons
-	`^GET /mitre/`,                // the Wazuh nodes have no MITRE database
-	`^PUT /rules/files/new\.xml$`, // we refuse an empty upload with error 1912, as specified
+	`^GET /(manager|cluster/w1)/stats$`,                           // a running analysis writes today's file at the next full hour
+	`^GET /mitre/`,                                                // the Wazuh nodes have no MITRE database
+	`^PUT /rules/files/new\.xml$`,                                 // we refuse an empty upload with error 1912, as specified
 }
 
 // otherOutcomesByMaster matches the requests whose status or error depends on whether the
