@@ -110,6 +110,8 @@ func (c *cluster) startManager() {
 		m.exec("global insert-agent " + text(map[string]any{
 			"id": 1, "name": "real", "register_ip": "any", "internal_key": agentKey(1), "date_add": 0,
 		}))
+		// Wazuh caches labels for 10 s, and may read them before it has stored the first keep-alive.
+		m.exec(`global sql INSERT INTO labels VALUES (1, '#"_agent_ip"', '127.0.0.1')`)
 		c.startListeners("listener", "default")
 		return
 	}
