@@ -48,7 +48,7 @@ func TestAgents_BesideRealDatabase(t *testing.T) {
 func groupRepairs() []explanation {
 	return []explanation{
 		{"our worker", namesDiffering, "the test has changed their groups"},
-		{"", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer"},
+		abandonedQuery,
 	}
 }
 

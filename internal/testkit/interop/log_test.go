@@ -122,6 +122,10 @@ func incompleteRuleset() []explanation {
 	}
 }
 
+var abandonedQuery = explanation{
+	"", `wazuh-db: ERROR: at run_worker\(\): at recv\(\): Connection reset by peer`, "a node that stops does not wait for the answer",
+}
+
 // shutdownErrors returns the errors expected while a node or its peer is being stopped.
 func shutdownErrors() []explanation {
 	return []explanation{
@@ -134,6 +138,7 @@ func shutdownErrors() []explanation {
 			"the same under a real master",
 		},
 		{theirs.node(), `Error while trying to terminate the process with ID \d+\.$`, "it ended by itself in the same instant"},
+		abandonedQuery,
 	}
 }
 
