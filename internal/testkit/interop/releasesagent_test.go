@@ -5,7 +5,9 @@ package interop
 import (
 	"context"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -190,6 +192,7 @@ func (n *node) storedSystems(systems []string) (rows []row) {
 		}
 		agents.Go(func() { a.Run(ctx) })
 	}
+	n.touchKeys(len(systems))
 	check.Within(t, agentTimeout, func() string {
 		var err error
 		rows, err = n.rows("SELECT id, version, os_name, os_version, os_major, os_minor, os_build, os_codename, os_platform, os_uname, os_arch " +
@@ -200,4 +203,18 @@ func (n *node) storedSystems(systems []string) (rows []row) {
 		return ""
 	})
 	return rows
+}
+
+// touchKeys waits until client.keys has count keys, and advances its time. wazuh-remoted compares
+// whole seconds, so it can miss the last of several quick enrolments.
+func (n *node) touchKeys(count int) {
+	t := n.cluster.t
+	check.Within(t, agentTimeout, func() string {
+		if found := strings.Count(n.read(keysFile), "\n"); found < count {
+			return fmt.Sprintf("%s has %d keys", n, found)
+		}
+		return ""
+	})
+	later := time.Now().Add(time.Second)
+	check.Must(t, os.Chtimes(filepath.Join(n.home, keysFile), later, later))
 }
