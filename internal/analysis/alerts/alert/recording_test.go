@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -280,6 +281,7 @@ func (r *recorded) json(form Form) string {
 
 // TestLogtest_Recorded reproduces the recorded output of Wazuh's logtest socket.
 func TestLogtest_Recorded(t *testing.T) {
+	long.SkipUnderRace(t)
 	type answer struct {
 		Output json.RawMessage
 	}

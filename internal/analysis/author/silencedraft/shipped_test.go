@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/analysis/author/explain"
 	"testudo/internal/analysis/module/winevent"
+	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/long"
@@ -44,10 +45,11 @@ func TestShippedRules(t *testing.T) {
 	check.Must(t, err)
 	set, _, err := source.Compile()
 	check.Must(t, err)
+	indexed := engine.Index(set)
 	var files []ruleset.File
 	var silenced []string
 	for _, message := range long.Sample(shippedMessages(t), 20) {
-		for _, line := range alerts(t, set, message) {
+		for _, line := range indexedAlerts(t, indexed, message) {
 			cause, err := explain.Alert(set, line)
 			check.Must(t, err)
 			x, err := New(set, cause)
@@ -71,8 +73,9 @@ func TestShippedRules(t *testing.T) {
 	if err != nil || len(problems) > 0 || len(silenced) < 10 {
 		t.Fatal(err, problems, len(silenced))
 	}
+	indexed = engine.Index(set)
 	for i, message := range silenced {
-		if lines := alerts(t, set, message); lines != nil {
+		if lines := indexedAlerts(t, indexed, message); lines != nil {
 			t.Errorf("%s\ndoesn't silence %s", files[i].Text, strings.Join(lines, "\n"))
 		}
 	}

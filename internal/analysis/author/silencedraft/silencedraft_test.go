@@ -75,9 +75,15 @@ func load(t testing.TB, more ...File) *ruleset.Ruleset {
 }
 
 // alerts analyses the messages, and returns the alerts of the last one. The XML rule's comes first.
-func alerts(t testing.TB, set *ruleset.Ruleset, messages ...string) (lines []string) {
+func alerts(t testing.TB, set *ruleset.Ruleset, messages ...string) []string {
 	t.Helper()
-	e, err := engine.New(set, engine.Options{})
+	return indexedAlerts(t, engine.Index(set), messages...)
+}
+
+// indexedAlerts is like alerts, for a test that calls it often with a large ruleset.
+func indexedAlerts(t testing.TB, indexed engine.Indexed, messages ...string) (lines []string) {
+	t.Helper()
+	e, err := engine.NewIndexed(indexed, engine.Options{})
 	check.Must(t, err)
 	w, r := e.Worker(), alert.New(alert.Options{Manager: "vm", LogLevel: 1})
 	for _, message := range messages {

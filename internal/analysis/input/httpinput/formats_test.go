@@ -15,6 +15,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/testkit/check"
+	"testudo/internal/testkit/long"
 )
 
 // eventsOf returns the events of a body as the analysis sees them: the text, then "|NAME=VALUE" for
@@ -204,6 +205,7 @@ func TestBadRecords_SpareTheirNeighbours(t *testing.T) {
 
 // A flaw must not cost a scan of all that follows. Such a body would take hours.
 func TestBadRecords_TakeLinearTime(t *testing.T) {
+	long.SkipUnderRace(t)
 	for _, flawed := range []string{"{\"a\":[\n", `{"data":[x`, `{"data":[x],"b":1}`, `[{"a":"`, `{"a":[{"b":1},`, "x\n "} {
 		for _, start := range []string{`"ok"`, `["ok",`} {
 			r := &http.Request{URL: &url.URL{Path: EventsPath}, Header: http.Header{"Content-Type": {jsonType}}}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"testudo/internal/testkit/long"
 	"testudo/internal/testkit/recording"
 )
 
@@ -52,6 +53,7 @@ func shippedPatterns(t testing.TB) (found []stockPattern) {
 }
 
 func TestCompile_ShippedRuleset(t *testing.T) {
+	long.SkipUnderRace(t)
 	for _, u := range shippedPatterns(t) {
 		if _, err := Compile(u.language, u.text); err != nil {
 			t.Errorf("%s %s %q: %v", u.language, u.element, u.text, err)

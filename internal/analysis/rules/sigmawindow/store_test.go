@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"testudo/internal/analysis/event"
+	"testudo/internal/testkit/long"
 
 	"pgregory.net/rapid"
 )
@@ -91,6 +92,7 @@ func TestStore_LateHitsGetTheirOwnWindows(t *testing.T) {
 }
 
 func TestStore_ABusyGroupStaysSmall(t *testing.T) {
+	long.SkipUnderRace(t)
 	const hits = 20_000
 	for _, r := range []*Rule{atLeast(Events, hits), atLeast(Sequence, 3)} {
 		s := newStore(1<<30, r)

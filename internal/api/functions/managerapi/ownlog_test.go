@@ -14,6 +14,7 @@ import (
 
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/logging"
+	"testudo/internal/testkit/long"
 )
 
 // The API's log must include Testudo's own log, because Testudo writes no ossec.log.
@@ -109,6 +110,7 @@ func TestLogs_LeaveOutRoutine(t *testing.T) {
 
 // Skipped lines don't count towards maxLogBytes, but have a bound of their own.
 func TestLastLines_SkipsWithinBounds(t *testing.T) {
+	long.SkipUnderRace(t)
 	path := filepath.Join(t.TempDir(), "log")
 	filler := strings.Repeat("-", 1023) + "\n"
 	for size, want := range map[int]int{2 * maxLogBytes: 1, maxSkipBytes + 2*logChunkBytes: 0} {

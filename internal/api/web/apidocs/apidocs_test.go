@@ -14,6 +14,7 @@ import (
 
 	"testudo/api"
 	"testudo/internal/api/contract"
+	"testudo/internal/testkit/long"
 )
 
 func get(target string) *httptest.ResponseRecorder {
@@ -60,6 +61,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestEveryOperationHasAPage(t *testing.T) {
+	long.SkipUnderRace(t)
 	index := get("/ui").Body.String()
 	foreign := regexp.MustCompile(`(src|href|action)="(\w+:)?//|ZgotmplZ`)
 	for _, op := range contract.All() {
