@@ -97,9 +97,30 @@ func testAgentAndRule(sh shell) {
 	sh.run("docker compose logs", "from: 192.0.2.2") // the host's address, not the balancer's
 }
 
+// runOnMaster puts the master's name for MASTER, and runs the command. If the master changes
+// meanwhile, it repeats the command, as the error advises. Three nodes that load new rules on one
+// emulated core can miss their heartbeats.
+func (sh shell) runOnMaster(command string) {
+	sh.t.Helper()
+	for range 3 {
+		script := strings.ReplaceAll(command, "MASTER", sh.awaitCluster())
+		sh.log(script)
+		out, err := sh.try(script)
+		sh.t.Log(out)
+		if !strings.Contains(out, "Error 3092") {
+			check.Must(sh.t, err)
+			return
+		}
+	}
+	sh.t.Fatal("the master keeps changing")
+}
+
 func testImports(sh shell) {
 	// The report is incomplete, because the agents have no inventory.
-	sh.follow(composeImport, "MASTER", sh.awaitCluster(), ">report.html", ">report.html || [ $? = 3 ]")
+	commands := strings.Replace(composeImport.text(sh.t), ">report.html", ">report.html || [ $? = 3 ]", 1)
+	for command := range strings.Lines(commands) {
+		sh.runOnMaster(command)
+	}
 	sh.run("cat report.html", "</html>")
 	sh.run(on("node1", "vulnerabilities feeds || true"), "debian-12")
 	for _, node := range nodes {
