@@ -139,6 +139,23 @@ func TestDraft_OpensAndClosesSyslog(t *testing.T) {
 	}
 }
 
+func TestDraft_RefusesASyslogPortThatNothingUses(t *testing.T) {
+	wantRefusal := func(err error) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), "TLS doesn't use syslog.port") {
+			t.Errorf("got %v", err)
+		}
+	}
+	d := plainDraft(t)
+	check.Must(t, d.Set("syslog.protocol", "tls"))
+	wantRefusal(d.Set("syslog.port", "6515"))
+
+	d = plainDraft(t)
+	check.Must(t, d.Set("syslog.port", "6515"))
+	check.Must(t, d.Clone().Set("syslog.protocol", "tls")) // a later change
+	wantRefusal(d.Set("syslog.protocol", "tls"))
+}
+
 func TestDraft_NeverEmptiesAFile(t *testing.T) {
 	before := []byte("auto_rebalance: false\n")
 	d := newDraft(t, Files{layout.Settings: before})

@@ -26,6 +26,7 @@ func TestDraft_KeepsEveryOtherByte(t *testing.T) {
 			d := newDraft(t, Files{config.ConfPath: w.conf(), layout.Settings: w.settings()})
 			for range steps {
 				changeRandomKey(t, w, d)
+				d = d.Clone() // each step is a change of its own
 			}
 		})
 	}
@@ -40,7 +41,9 @@ func changeRandomKey(t *testing.T, w *writer, d *Draft) {
 	check.Must(t, err)
 	before := d.Clone()
 	typed := w.valueFor(k)
-	if w.IntN(3) == 0 || typed == nil {
+	protocols, _ := d.Get(d.fixedKey("syslog.protocol"))
+	isRefused := name == "syslog.port" && slices.Equal(protocols, []string{overTLS})
+	if w.IntN(3) == 0 || typed == nil || isRefused {
 		typed = nil
 		check.Must(t, d.Unset(name))
 	} else {
@@ -82,11 +85,13 @@ func sameItems(a, b []string) bool {
 	return slices.Equal(slices.Sorted(slices.Values(a)), slices.Sorted(slices.Values(b)))
 }
 
+var mailSettings = regexp.MustCompile(`^(global\.|mail|notifications\.unusable)`)
+
 // checkOtherKeys compares the settings as the node reads them.
 func checkOtherKeys(t *testing.T, before, after *Draft, k *Key) {
 	isRelated := func(setting string) bool {
 		stem := strings.TrimSuffix(k.Setting, "_file")
-		isMail := strings.HasPrefix(k.Path, "mail.") && (strings.HasPrefix(setting, "global.") || strings.HasPrefix(setting, "mail"))
+		isMail := strings.HasPrefix(k.Path, "mail.") && mailSettings.MatchString(setting)
 		isSyslog := strings.HasPrefix(k.Path, "syslog.") && strings.HasPrefix(setting, "remote.") && !strings.Contains(setting, "secure")
 		return strings.HasPrefix(setting, stem) || isMail || isSyslog
 	}
@@ -105,6 +110,11 @@ var userComment = regexp.MustCompile(`note \d+`)
 
 // checkOtherBytes checks that all comments stay, and in their order all lines that isOwn doesn't match.
 func checkOtherBytes(t *testing.T, before, after string, isOwn *regexp.Regexp) {
+	before, hadMark := strings.CutPrefix(before, "\ufeff")
+	after, hasMark := strings.CutPrefix(after, "\ufeff")
+	if hadMark != hasMark {
+		t.Error("the byte order mark differs")
+	}
 	if !slices.Equal(userComment.FindAllString(before, -1), userComment.FindAllString(after, -1)) {
 		t.Error("the comments differ")
 	}

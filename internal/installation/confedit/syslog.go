@@ -68,7 +68,13 @@ func (o syslogOption) get(d *Draft) (values []string, isSet bool) {
 
 func (o syslogOption) set(d *Draft, values []string) error {
 	if o == protocol {
-		return setProtocols(d, values)
+		if err := setProtocols(d, values); err != nil {
+			return err
+		}
+		return checkPortApplies(d)
+	}
+	if err := checkPortApplies(d); err != nil {
+		return err
 	}
 	if ports, _ := syslogOption(port).get(d); o == port && len(ports) > 1 {
 		return errors.New("the node has the syslog ports " + strings.Join(ports, " and ") + "; change them in " + config.ConfPath)
@@ -90,6 +96,16 @@ func (o syslogOption) set(d *Draft, values []string) error {
 		}
 	}
 	return removeUnusedSyslog(d)
+}
+
+// checkPortApplies refuses a change that sets a port which no section would take.
+func checkPortApplies(d *Draft) error {
+	protocols, _ := syslogOption(protocol).get(d)
+	if slices.Contains(d.given, "syslog.port") && slices.Equal(protocols, []string{overTLS}) {
+		return errors.New("TLS doesn't use syslog.port; add udp or tcp to syslog.protocol first, " +
+			"or write <port> into the section for TLS in " + config.ConfPath)
+	}
+	return nil
 }
 
 func (o syslogOption) unset(d *Draft) error {
