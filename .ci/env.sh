@@ -27,7 +27,7 @@ opensearch_dir=$programs/opensearch-2.19.1
 seaweedfs_dir=$programs/seaweedfs-4.18
 previous_program=$programs/testudo-4af57c10 # release 0.4; a file, which only ".ci/install previous" builds
 if [[ $PATH != *"$node_dir/bin"* ]]; then
-	PATH=$node_dir/bin:$PATH:$programs/nginx/bin:$programs/prometheus/usr/bin:$programs/kubernetes/bin:$programs/syslog-ng/run
+	PATH=$node_dir/bin:$PATH:$programs/nginx/bin:$programs/prometheus/usr/bin:$programs/kubernetes/bin:$programs/syslog-ng/run:$programs/journal/run
 fi
 
 # if_installed DIR prints DIR if .ci/install has completed it.

@@ -171,7 +171,7 @@ func (j *journal) read(ctx context.Context, s *sender, from selection, args ...s
 			j.c.note(j.out, badEntry)
 		case at == from.after:
 			isMissing = false
-		case from.skippedBoot != "" && bootOf(at) == from.skippedBoot:
+		case from.excludes(at):
 		default:
 			s.source = journalSource
 			s.position = append(s.position[:0], at...)

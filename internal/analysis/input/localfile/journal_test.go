@@ -13,11 +13,12 @@ import (
 )
 
 // useJournal makes the real journalctl read a journal in the rig's home, and returns a
-// function that adds entries to it.
+// function that adds entries to it. Without --merge, --follow would show only the boot that is last
+// by the wall clock in that directory, where a machine's own journal shows the running one.
 func useJournal(t *testing.T, r *rig) (add func(entries ...string)) {
 	program := need.Journal.Require(t)
 	r.write("journal/x", "")
-	r.write("bin/journalctl", fmt.Sprintf("#!/bin/sh\nexec %s --directory='%s' \"$@\"\n", program, r.path("journal")))
+	r.write("bin/journalctl", fmt.Sprintf("#!/bin/sh\nexec %s --merge --directory='%s' \"$@\"\n", program, r.path("journal")))
 	check.Must(r, os.Chmod(r.path("bin/journalctl"), 0o700))
 	t.Setenv("PATH", r.path("bin")+":"+os.Getenv("PATH"))
 	dirs := journalDirs
@@ -127,4 +128,17 @@ func TestJournal_ClockSetBackBeforeTheFirstEntry(t *testing.T) {
 	r.run()
 	addEntry(r, "a", runningBoot(), 2, cursorAt(time.Now()).Uptime, "MESSAGE=new")
 	r.await(entryHeader + "unknown: new")
+}
+
+func TestJournal_RepeatsNothingOfAnArchivedFile(t *testing.T) {
+	r := newRig(t, journalSection)
+	useJournal(t, r)
+	addEntry(r, "archived", runningBoot(), 500, 1, "MESSAGE=before the start, and before the clock was set back")
+	later := cursorAt(time.Now().Add(time.Hour)).Uptime
+	for n := range int64(2) { // the first start has no cursor
+		addEntry(r, "current", runningBoot(), n+1, later+n, fmt.Sprint("MESSAGE=", n))
+		stop := r.run()
+		r.await(fmt.Sprint(entryHeader, "unknown: ", n))
+		stop()
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,7 +15,8 @@ import (
 
 // journalctl seeks by the wall clock, unless a file of the journal has the cursor's boot or sequence.
 // That skips or repeats entries after the clock was set back. So the reader selects the latest boot by
-// its id, and gives it only cursors of that boot.
+// its id, and gives it only cursors of that boot. Some releases also seek by the wall clock in a file
+// whose entries all precede the cursor, so the reader skips entries with an earlier uptime.
 
 const bootMatch = "_BOOT_ID="
 
@@ -24,11 +26,20 @@ func runningBoot() string {
 	return strings.ReplaceAll(strings.TrimSpace(string(id)), "-", "")
 }
 
-// bootOf returns the id of the boot in one of journalctl's cursors, or "".
-func bootOf(cursor string) string {
-	_, rest, _ := strings.Cut(cursor, ";b=")
-	id, _, _ := strings.Cut(rest, ";")
-	return id
+// cursorField returns a field of one of journalctl's cursors, or "". It can't return the first.
+func cursorField(cursor, name string) string {
+	_, rest, _ := strings.Cut(cursor, ";"+name+"=")
+	value, _, _ := strings.Cut(rest, ";")
+	return value
+}
+
+// bootOf returns the id of a cursor's boot, or "".
+func bootOf(cursor string) string { return cursorField(cursor, "b") }
+
+// uptimeOf returns a cursor's time in microseconds of its boot, or 0.
+func uptimeOf(cursor string) int64 {
+	micros, _ := strconv.ParseInt(cursorField(cursor, "m"), 16, 64)
+	return micros
 }
 
 // latestBoot returns the running boot if the journal has it, and else the boot of its last entry. It
@@ -65,7 +76,7 @@ func (c *cursor) boot() string {
 type selection struct {
 	after       string // the cursor of the entry after which they begin
 	since       int64  // without after: their earliest time, in Unix microseconds
-	uptime      int64  // instead of since: their earliest time, in microseconds of boot
+	uptime      int64  // their earliest time, in microseconds of boot
 	boot        string // select only this boot
 	skippedBoot string // leave this boot out
 }
@@ -79,11 +90,24 @@ func (c *cursor) before(latest string) selection {
 func (c *cursor) within(latest string) selection {
 	switch {
 	case c.boot() == latest:
-		return selection{boot: latest, after: c.Cursor, since: c.Since, uptime: c.Uptime}
+		return selection{boot: latest, after: c.Cursor, since: c.Since, uptime: max(c.Uptime, uptimeOf(c.Cursor))}
 	case c.Boot == "" || c.Boot == runningBoot(): // nothing says that the machine has booted since
 		return selection{boot: latest, since: c.Since}
 	}
 	return selection{boot: latest}
+}
+
+// excludes reports whether the entry at a cursor isn't selected, although journalctl has printed it.
+func (s selection) excludes(at string) bool {
+	switch bootOf(at) {
+	case "":
+		return false
+	case s.skippedBoot:
+		return true
+	case s.boot:
+		return uptimeOf(at) < s.uptime
+	}
+	return false
 }
 
 func (s selection) args() (args []string) {
@@ -93,7 +117,8 @@ func (s selection) args() (args []string) {
 		// cursor's entry has been deleted.
 		args = append(args, "--cursor="+s.after)
 	case s.uptime > 0 && s.boot != "":
-		args = append(args, fmt.Sprintf("--cursor=b=%s;m=%x", s.boot, s.uptime))
+		// Without the wall clock's time, journalctl would print the files that end earlier whole.
+		args = append(args, fmt.Sprintf("--cursor=b=%s;m=%x;t=%x", s.boot, s.uptime, s.since))
 	case s.since > 0:
 		args = append(args, fmt.Sprintf("--since=@%d.%06d", s.since/1e6, s.since%1e6))
 	}
