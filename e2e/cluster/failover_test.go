@@ -222,10 +222,16 @@ func TestFailoverWitness_LetsTwoNodesFailOver(t *testing.T) {
 	c.WaitMembers(master, 3)
 	c.Run(master, failover.Request{Op: failover.OpRemove, Name: "witness"})
 	c.WaitMembers(master, 2)
-	c.Run(master, failover.Request{Op: failover.OpAdd, Name: "witness"}) // add the witness again without restarting it
+	c.Wait("the running witness is added again", func() bool { // a stall can change the master meanwhile
+		_, err := c.Try(c.WaitMaster(master, standby), failover.Request{Op: failover.OpAdd, Name: "witness"})
+		return err == nil
+	})
 	c.WaitMembers(master, 3)
 	c.Enrol(worker, "before")
 
+	if c.WaitMaster(master, standby) == standby {
+		master, standby = standby, master
+	}
 	master.Stop()
 	c.WaitMaster(standby)
 	c.Enrol(worker, "after")
