@@ -142,3 +142,18 @@ func TestJournal_RepeatsNothingOfAnArchivedFile(t *testing.T) {
 		stop()
 	}
 }
+
+func TestJournal_RepeatsNothingOfAnEarlierBoot(t *testing.T) {
+	r := newRig(t, journalSection+"<only-future-events>no</only-future-events>")
+	useJournal(t, r)
+	earlierBoot := strings.Repeat("1", 32)
+	addEntry(r, "archived", earlierBoot, 500, 1, "MESSAGE=first")
+	addEntry(r, "old", earlierBoot, 1, 2, "MESSAGE=after the clock was set back")
+	stop := r.run()
+	r.await(entryHeader+"unknown: first", entryHeader+"unknown: after the clock was set back")
+	stop()
+
+	addEntry(r, "new", runningBoot(), 600, 1, "MESSAGE=after the reboot")
+	r.run()
+	r.await(entryHeader + "unknown: after the reboot")
+}

@@ -26,7 +26,7 @@ func runningBoot() string {
 	return strings.ReplaceAll(strings.TrimSpace(string(id)), "-", "")
 }
 
-// cursorField returns a field of one of journalctl's cursors, or "". It can't return the first.
+// cursorField returns a field of one of journalctl's cursors, or "". The field must follow a semicolon.
 func cursorField(cursor, name string) string {
 	_, rest, _ := strings.Cut(cursor, ";"+name+"=")
 	value, _, _ := strings.Cut(rest, ";")
@@ -76,7 +76,7 @@ func (c *cursor) boot() string {
 type selection struct {
 	after       string // the cursor of the entry after which they begin
 	since       int64  // without after: their earliest time, in Unix microseconds
-	uptime      int64  // their earliest time, in microseconds of boot
+	uptime      int64  // instead of since: their earliest time, in microseconds of boot
 	boot        string // select only this boot
 	skippedBoot string // leave this boot out
 }
@@ -90,7 +90,7 @@ func (c *cursor) before(latest string) selection {
 func (c *cursor) within(latest string) selection {
 	switch {
 	case c.boot() == latest:
-		return selection{boot: latest, after: c.Cursor, since: c.Since, uptime: max(c.Uptime, uptimeOf(c.Cursor))}
+		return selection{boot: latest, after: c.Cursor, since: c.Since, uptime: c.Uptime}
 	case c.Boot == "" || c.Boot == runningBoot(): // nothing says that the machine has booted since
 		return selection{boot: latest, since: c.Since}
 	}
@@ -104,6 +104,8 @@ func (s selection) excludes(at string) bool {
 		return false
 	case s.skippedBoot:
 		return true
+	case bootOf(s.after):
+		return uptimeOf(at) < uptimeOf(s.after)
 	case s.boot:
 		return uptimeOf(at) < s.uptime
 	}
@@ -117,7 +119,7 @@ func (s selection) args() (args []string) {
 		// cursor's entry has been deleted.
 		args = append(args, "--cursor="+s.after)
 	case s.uptime > 0 && s.boot != "":
-		// Without the wall clock's time, journalctl would print the files that end earlier whole.
+		// Without t=, the wall clock's time, journalctl prints all entries of a file that has none after m=.
 		args = append(args, fmt.Sprintf("--cursor=b=%s;m=%x;t=%x", s.boot, s.uptime, s.since))
 	case s.since > 0:
 		args = append(args, fmt.Sprintf("--since=@%d.%06d", s.since/1e6, s.since%1e6))
