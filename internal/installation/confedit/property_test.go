@@ -26,7 +26,7 @@ func TestDraft_KeepsEveryOtherByte(t *testing.T) {
 			d := newDraft(t, Files{config.ConfPath: w.conf(), layout.Settings: w.settings()})
 			for range steps {
 				changeRandomKey(t, w, d)
-				d = d.Clone() // each step is a change of its own
+				d = d.Clone() // forget which keys this step has set
 			}
 		})
 	}
