@@ -4,12 +4,20 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/e2e"
+)
+
+const (
+	heapGauge = iota
+	residentGauge
 )
 
 // gauges lists what must stay flat. A gauge may grow by a tenth of its value plus its slack.
@@ -17,8 +25,8 @@ var gauges = [...]struct {
 	metric      string
 	unit, slack float64
 }{
-	{"go_gc_heap_live_bytes", 1 << 20, 2},
-	{"process_resident_memory_bytes", 1 << 20, 16},
+	heapGauge:                   {"go_gc_heap_live_bytes", 1 << 20, 8}, // judged by a profile, which is exact to a few MiB
+	residentGauge:               {"process_resident_memory_bytes", 1 << 20, 16},
 	{"process_open_fds", 1, 12}, // three of the judge's agents can move in, each with a socket and a database
 	{"go_goroutines", 1, 2},
 }
@@ -28,6 +36,7 @@ type soakSample struct {
 	at     time.Duration
 	role   string
 	values [len(gauges)]float64
+	heap   heapSplit // zero during the warm-up
 }
 
 func (s *soak) sample(ctx context.Context) {
@@ -39,13 +48,50 @@ func (s *soak) sample(ctx context.Context) {
 	for i, g := range gauges {
 		m.values[i] = e2e.Metric(ctx, s.survivor, g.metric) / g.unit
 	}
-	if m.role != "" && slices.Min(m.values[:]) > 0 {
-		s.samples = append(s.samples, m)
-	}
 	// The profile comes last, because writing it takes more memory the longer the node has run.
-	if profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1"); err == nil {
-		_ = os.WriteFile(filepath.Join(s.t.ArtifactDir(), fmt.Sprintf("heap-%03.0f.pprof", m.at.Minutes())), profile, 0o600) // only for diagnosis
+	profile, err := s.survivor.Get(ctx, "/debug/pprof/heap?gc=1")
+	if err != nil || m.role == "" || slices.Min(m.values[:]) <= 0 {
+		return // the node is busy, or the soak has ended
 	}
+	path := filepath.Join(s.t.ArtifactDir(), fmt.Sprintf("heap-%03.0f.pprof", m.at.Minutes()))
+	err = os.WriteFile(path, profile, 0o600)
+	if err == nil && m.at >= warmUp {
+		m.heap, err = splitHeap(ctx, path)
+	}
+	if err == nil {
+		s.samples = append(s.samples, m)
+	} else if ctx.Err() == nil {
+		s.t.Error(err)
+	}
+}
+
+// slowCaches matches the functions that allocate for the cache of the bucket's objects, and for that of the
+// inbox's briefs. They need more than an hour of the soak's alerts to fill, and their packages test their bounds.
+const slowCaches = `alertbucket\.\(\*cache\)\.|alertsearch\.\(\*briefReader\)\.read$|alertsearch\.\(\*lineReader\)\.row$`
+
+// A heapSplit divides the live heap into slowCaches and the rest, in MiB.
+type heapSplit struct{ cached, rest float64 }
+
+var profileSums = regexp.MustCompile(`accounting for ([\d.]+)MB, .* of ([\d.]+)MB total`)
+
+func splitHeap(ctx context.Context, profile string) (heapSplit, error) {
+	out, err := exec.CommandContext(ctx, "go", "tool", "pprof", "-top", "-nodefraction=0", "-unit=MB", "-ignore="+slowCaches, profile).CombinedOutput()
+	if err != nil {
+		return heapSplit{}, fmt.Errorf("read %s: %w: %s", profile, err, out)
+	}
+	sums := profileSums.FindStringSubmatch(string(out))
+	if sums == nil {
+		return heapSplit{}, fmt.Errorf("read %s: pprof has printed no total: %.300s", profile, out)
+	}
+	rest, _ := strconv.ParseFloat(sums[1], 64)
+	total, _ := strconv.ParseFloat(sums[2], 64)
+	return heapSplit{cached: total - rest, rest: rest}, nil
+}
+
+// leaveOutCaches changes the gauges of memory to what they would be without slowCaches.
+func (m *soakSample) leaveOutCaches() {
+	m.values[heapGauge] = m.heap.rest
+	m.values[residentGauge] -= 2 * m.heap.cached // the collector lets the heap grow to twice its live size
 }
 
 // floors returns the lowest value of each gauge. A leak raises it; searches under way don't.
@@ -59,7 +105,7 @@ func floors(samples []soakSample) [len(gauges)]float64 {
 	return lowest
 }
 
-// warmUp is how long the survivor's caches may take to fill.
+// warmUp is how long the survivor's caches may take to fill, except slowCaches.
 const warmUp = 10 * time.Minute
 
 // checkGrowth compares the first quarter of the survivor's samples with the last, in each role.
@@ -79,7 +125,11 @@ func (s *soak) checkGrowth() {
 			s.t.Logf("too few samples as a %s after the warm-up of %v to judge growth", role, warmUp)
 			continue
 		}
+		for i := range samples {
+			samples[i].leaveOutCaches()
+		}
 		first, last := floors(samples[:quarter]), floors(samples[len(samples)-quarter:])
+		s.t.Logf("as a %s and without the slow caches, the lowest values went from %.1f to %.1f", role, first, last)
 		for i, g := range gauges {
 			if last[i] > 1.1*first[i]+g.slack {
 				s.t.Errorf("as a %s, the survivor's %s grew from %.1f to %.1f", role, g.metric, first[i], last[i])
