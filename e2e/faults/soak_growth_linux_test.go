@@ -91,7 +91,7 @@ func splitHeap(ctx context.Context, profile string) (heapSplit, error) {
 // leaveOutCaches changes the gauges of memory to what they would be without slowCaches.
 func (m *soakSample) leaveOutCaches() {
 	m.values[heapGauge] = m.heap.rest
-	m.values[residentGauge] -= 2 * m.heap.cached // the collector lets the heap grow to twice its live size
+	m.values[residentGauge] -= 1.5 * m.heap.cached // gctune allows garbage of up to half the live heap
 }
 
 // floors returns the lowest value of each gauge. A leak raises it; searches under way don't.
