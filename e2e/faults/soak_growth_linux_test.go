@@ -66,7 +66,7 @@ func (s *soak) sample(ctx context.Context) {
 }
 
 // slowCaches matches the functions that allocate for the cache of the bucket's objects, and for that of the
-// inbox's briefs. They need more than an hour of the soak's alerts to fill, and their packages test their bounds.
+// inbox's briefs. The soak fills them only after about an hour, and their packages test their bounds.
 const slowCaches = `alertbucket\.\(\*cache\)\.|alertsearch\.\(\*briefReader\)\.read$|alertsearch\.\(\*lineReader\)\.row$`
 
 // A heapSplit divides the live heap into slowCaches and the rest, in MiB.
@@ -88,8 +88,8 @@ func splitHeap(ctx context.Context, profile string) (heapSplit, error) {
 	return heapSplit{cached: total - rest, rest: rest}, nil
 }
 
-// leaveOutCaches changes the gauges of memory to what they would be without slowCaches.
-func (m *soakSample) leaveOutCaches() {
+// subtractCaches takes the memory of slowCaches off the sample's heap and resident size.
+func (m *soakSample) subtractCaches() {
 	m.values[heapGauge] = m.heap.rest
 	m.values[residentGauge] -= 1.5 * m.heap.cached // gctune allows garbage of up to half the live heap
 }
@@ -123,10 +123,13 @@ func (s *soak) checkGrowth() {
 		quarter := len(samples) / 4
 		if quarter < 3 {
 			s.t.Logf("too few samples as a %s after the warm-up of %v to judge growth", role, warmUp)
+			if time.Since(s.began) >= 3*warmUp { // the survivor has had both roles after the warm-up
+				s.t.Fail()
+			}
 			continue
 		}
 		for i := range samples {
-			samples[i].leaveOutCaches()
+			samples[i].subtractCaches()
 		}
 		first, last := floors(samples[:quarter]), floors(samples[len(samples)-quarter:])
 		s.t.Logf("as a %s and without the slow caches, the lowest values went from %.1f to %.1f", role, first, last)
