@@ -65,7 +65,8 @@ func TestDownload_TakesAmazonsRepositoriesOnTheirOwn(t *testing.T) {
 	m.putRepository(amazon2Core, "2", 10)
 	m.putRepository(extra("R4"), "2---r4", 1)
 	m.putRepository(extra("docker"), "2---docker", 4)
-	m.put("/amazon/"+amazon2Catalog, catalog)
+	combinations := strings.Repeat("[0, 1, 2, 3], ", 200_000) // they take megabytes in Amazon's list
+	m.put("/amazon/"+amazon2Catalog, `{"whitelists": [`+combinations+`[]], `+catalog[1:])
 	m.put("/amazon/"+extra("nano"), "https://amazon.invalid/nano/\r\n")
 	m.put("/amazon/nano/repodata/repomd.xml", emptyRepomd)
 	m.hasAgents(System{"amzn", "2"}, System{"amzn", "2023.6.20250211"}, System{"amzn", "2022"}, System{"amzn", "2018.03"})

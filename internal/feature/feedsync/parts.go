@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"net/url"
 	"path"
 	"slices"
@@ -19,8 +20,10 @@ import (
 )
 
 const (
-	maxParts   = 200     // files of one release
-	maxListing = 1 << 20 // bytes of a document that a lister reads
+	maxParts = 200 // files of one release
+	// maxListing bounds the bytes of a document that a lister reads. Amazon's list of extras had 1.6 MB in 2023,
+	// and grows with each topic.
+	maxListing = 32 << 20
 )
 
 // A lister returns the files that together form the feed of one release. It may read small documents
@@ -34,6 +37,8 @@ type linkReader func(link string) ([]byte, error)
 type part struct {
 	// link is a path below the publisher's directory, or a URL that one of its documents names.
 	link string
+	// alternative, if set, is the link to try if the server lacks link.
+	alternative string
 	// stream is set if the file has only the advisories of this stream; see feed.InStream. The release
 	// is then updated even if the file fails.
 	stream string
@@ -111,11 +116,11 @@ func (a *attempt) fetchChanged(
 	unchanged := map[string]bool{}
 	for i, p := range parts {
 		name := path.Join(a.dir, strconv.Itoa(i))
-		source, err := a.origin.follow(p.link)
-		err = cmp.Or(p.err, err, outage.err())
+		var source origin
 		var result download.Result
+		err := cmp.Or(p.err, outage.err())
 		if err == nil {
-			result, err = a.fetch(ctx, source, name, known[source.hash()])
+			source, result, err = a.fetchPart(ctx, p, name, known)
 			outage.note(err, true)
 		}
 
@@ -134,4 +139,19 @@ func (a *attempt) fetchChanged(
 		h.inputs = append(h.inputs, feed.Input{Path: a.Store.path(name), Label: label, Release: a.origin.release, Part: p.stream, Err: err})
 	}
 	return h, unchanged, nil
+}
+
+// fetchPart downloads one part into the file name, and returns the origin that it has asked last.
+func (a *attempt) fetchPart(ctx context.Context, p part, name string, known map[string]download.Version) (origin, download.Result, error) {
+	source, err := a.origin.follow(p.link)
+	if err != nil {
+		return source, download.Result{}, err
+	}
+	result, err := a.fetch(ctx, source, name, known[source.hash()])
+	refusal, isRefused := errors.AsType[*download.StatusError](err)
+	isMissing := isRefused && (refusal.Code == http.StatusNotFound || refusal.Code == http.StatusForbidden) // a bucket answers 403
+	if isMissing && p.alternative != "" {
+		return a.fetchPart(ctx, part{link: p.alternative}, name, known)
+	}
+	return source, result, err
 }

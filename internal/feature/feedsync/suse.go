@@ -8,17 +8,23 @@ import (
 
 const suseURL = "https://ftp.suse.com/pub/projects/security/oval/"
 
-// listSUSE is the lister of SLES and openSUSE Leap. One file has all patches of a release.
+// listSUSE is the lister of SLES and openSUSE Leap. One file has all patches of a release. SUSE publishes it
+// with bzip2, and with gzip until further notice; a mirror may have either.
 func listSUSE(release feed.Name, _ linkReader) ([]part, error) {
-	const suffix = "-patch.xml.gz"
+	file := suseProduct(release) + "-patch.xml"
+	return []part{{link: file + ".bz2", alternative: file + ".gz"}}, nil
+}
+
+// suseProduct returns the beginning of the names of a release's files.
+func suseProduct(release feed.Name) string {
 	number, isLeap := strings.CutPrefix(release.Release(), "leap")
 	major, minor, _ := strings.Cut(number, ".")
 	switch {
 	case isLeap:
-		return []part{{link: "opensuse.leap." + number + suffix}}, nil
+		return "opensuse.leap." + number
 	case major == "12" || major == "15":
-		return []part{{link: "suse.linux.enterprise." + major + "-sp" + minor + suffix}}, nil
+		return "suse.linux.enterprise." + major + "-sp" + minor
 	default:
-		return []part{{link: "suse.linux.enterprise." + number + suffix}}, nil
+		return "suse.linux.enterprise." + number
 	}
 }
