@@ -24,9 +24,10 @@ func renderChart(values string) ([]byte, error) {
 	return cmd.CombinedOutput()
 }
 
-func TestHelm_Proxy(t *testing.T) {
-	need.Kubernetes.Require(t)
-	text, err := renderChart(proxyValues)
+// renderObjects returns the chart's objects, by "KIND/NAME".
+func renderObjects(t *testing.T, values string) map[string]kubeObject {
+	t.Helper()
+	text, err := renderChart(values)
 	if err != nil {
 		t.Fatalf("%v: %s", err, text)
 	}
@@ -35,7 +36,12 @@ func TestHelm_Proxy(t *testing.T) {
 	for o := (kubeObject{}); decoder.Decode(&o) == nil; o = (kubeObject{}) {
 		objects[valueAt[string](o, "kind")+"/"+valueAt[string](o, "metadata.name")] = o
 	}
+	return objects
+}
 
+func TestHelm_Proxy(t *testing.T) {
+	need.Kubernetes.Require(t)
+	objects := renderObjects(t, proxyValues)
 	for _, set := range []string{"testudo", "testudo-worker"} {
 		pod := valueAt[kubeObject](objects["StatefulSet/"+set], "spec.template.spec")
 		authority := valueAt[string](itemNamed(pod, "volumes", "proxy-ca"), "configMap.name")

@@ -70,6 +70,12 @@ apiService:
   sessionAffinity: None # ClientIP helps if the Secret has no certificate; AWS's load balancers refuse it
   annotations: {}
 
+# Only this release's pods reach port 1516, and only the pods of its namespace reach port 9616, which has no password.
+networkPolicy:
+  enabled: true
+  metricsFrom: [] # other sources for port 9616, such as {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}
+  clusterFrom: [] # other sources for port 1516, such as {ipBlock: {cidr: 192.0.2.0/24}} for workers outside Kubernetes
+
 # An HTTP proxy for the nodes' downloads and calls.
 proxy:
   url: "" # such as http://proxy.example.org:3128
