@@ -115,9 +115,22 @@ func TestRemovedAgent_ByARestore(t *testing.T) {
 	m.Stop()
 	wantIn(t, run("restore", archive, "--yes")+m.Read(layout.Keys), "estored", "!"+keyOf(2).Line())
 	wantIn(t, run("alerts", "list", "group:web"), "Break-in")
+
+	// The restore brings a removed group back with its alerts.
+	m.Start()
 	run("groups", "remove", "web")
-	run("groups", "add", "web")
-	wantIn(t, run("alerts", "list", "group:web"), "!Break-in")
+	m.Stop()
+	run("restore", archive, "--yes")
+	m.Start()
+	wantEventually(t, func() string { return run("alerts", "list", "group:web") }, "Break-in", true)
+	m.Stop()
+	run("groups", "remove", "web")
+
+	// A new group of that name gets neither the members nor the alerts, even as a plain directory.
+	check.Must(t, os.Mkdir(m.Path(layout.SharedDir+"/web"), 0o770))
+	m.Start()
+	wantEventually(t, func() string { return run("alerts", "list", "group:web") }, "Break-in", false)
+	wantIn(t, run("agents", "groups", "001"), ": default")
 }
 
 func TestEphemeralGroup(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/cluster/exchange/sharedkey"
+	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
@@ -47,6 +48,7 @@ type base struct {
 	keys      *keytable.Table
 	holders   *keystore.Holders
 	removed   *removedagents.Table
+	coverage  atomic.Pointer[coveragewatch.Master] // nil on a worker
 	identity  *identity.Holder
 	log       *slog.Logger
 	metrics   *status.Registry

@@ -29,11 +29,11 @@ func (s *roleRunner) masterCoverage(_ context.Context, r *role) (rolePart, error
 		Health:  r.health,
 		Log:     s.taskLog("Coverage"),
 	})
-	s.functions.coverage.Store(end)
+	s.coverage.Store(end)
 	return rolePart{lateTasks: []task{{"coverage", end.Run}}, functions: []functions.Part{end}}, nil
 }
 
 func (s *roleRunner) workerCoverage(context.Context, *role) (rolePart, error) {
-	s.functions.coverage.Store(nil)
+	s.coverage.Store(nil)
 	return rolePart{exchanges: []member.Exchange{s.ownCoverage()}}, nil
 }

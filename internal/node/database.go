@@ -177,6 +177,7 @@ func (db *database) open(ctx context.Context, b *base) (err error) {
 		Node:        cfg.Cluster.NodeName,
 		Release:     b.releases.stored,
 		Removed:     b.removed,
+		NewGroup:    b.forgetGroup,
 		AllowWrites: set.SQLWrites,
 		QueryTime:   set.QueryTime,
 		Backups:     agentdb.BackupOptions{Off: !cfg.Backup.Enabled, Interval: cfg.Backup.Interval, MaxFiles: cfg.Backup.MaxFiles},

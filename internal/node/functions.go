@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	analyser "testudo/internal/analysis/service"
 	"testudo/internal/api/access/auth"
@@ -21,7 +20,6 @@ import (
 	"testudo/internal/api/functions/searchapi"
 	"testudo/internal/api/webui/clusterview"
 	"testudo/internal/feature/alertcoverage"
-	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/feature/filecheck"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
@@ -42,8 +40,6 @@ type apiFunctions struct {
 	bucket    *alertsearch.Bucket      // likewise, from the bucket
 	catalogue *alertcoverage.Catalogue // describes this node's files of alerts to the master
 	executor  dapi.Fallback            // runs the functions that the node lacks; nil unless one is configured
-
-	coverage atomic.Pointer[coveragewatch.Master] // nil on a worker
 
 	// view samples this node's state for the web UI. A node without the HTTP API
 	// needs it too, because other nodes query it. viewOf adapts it to a role.
@@ -71,7 +67,7 @@ func newFunctions(
 ) *apiFunctions {
 	s, cfg := &apiFunctions{manager: managerFunctions(b, state, calls)}, b.cfg
 	analyses := b.plan.Embeds(config.AnalysisService)
-	agents, changes := agentFunctions(b, db, state, s.forgetGroup(b))
+	agents, changes := agentFunctions(b, db, state, b.forgetGroup)
 	s.agents = agents
 	s.analyser = state.analyser
 	ruleset := rulesetapi.New(rulesetapi.Config{Home: b.home, ExternalAnalysis: !analyses, Loads: uploadCheck(cfg)})
@@ -111,13 +107,11 @@ func newFunctions(
 	return s
 }
 
-// forgetGroup returns a function that keeps a new group from inheriting anything of an earlier one with its name.
-func (s *apiFunctions) forgetGroup(b *base) func(ctx context.Context, name string) {
-	return func(ctx context.Context, name string) {
-		b.removed.ForgetGroup(ctx, name)
-		if master := s.coverage.Load(); master != nil {
-			master.ForgetGroup(ctx, name)
-		}
+// forgetGroup keeps a new group from inheriting anything of an earlier one with its name.
+func (b *base) forgetGroup(ctx context.Context, name string) {
+	b.removed.ForgetGroup(ctx, name)
+	if master := b.coverage.Load(); master != nil {
+		master.ForgetGroup(ctx, name)
 	}
 }
 

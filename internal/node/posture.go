@@ -13,7 +13,7 @@ func (s *roleRunner) masterPosture(_ context.Context, r *role) (rolePart, error)
 		Node:     s.cfg.Cluster.NodeName,
 		Agents:   s.functions.agents.Records,
 		Fleet:    r.master.fleet,
-		Coverage: s.functions.coverage.Load().Report,
+		Coverage: s.coverage.Load().Report,
 		Sources:  r.master.sources.All,
 		Store:    r.tables.Store(posture.Table),
 		Clock:    s.clock,

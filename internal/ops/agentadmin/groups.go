@@ -16,6 +16,7 @@ import (
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/ctl"
+	"testudo/internal/ops/globaldb"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/spelling"
 )
@@ -82,8 +83,8 @@ func (a *Admin) AddGroup(ctx context.Context, name string) (dir string, err erro
 	return filepath.Join(a.node.Where, layout.SharedDir, name), err
 }
 
-// createGroup creates a group's directory. A stopped node may never notice that the group is new. So createGroup
-// then drops the name from the last groups of removed agents, which were in an earlier group of that name.
+// createGroup creates a group's directory. The master drops the name from the last groups of removed agents,
+// which were in an earlier group of that name. While it is stopped, createGroup does that for the commands that search its files.
 func (a *Admin) createGroup(ctx context.Context, root confine.Dir, name string) error {
 	if err := groups.Create(root, name); err != nil {
 		return err
@@ -95,15 +96,21 @@ func (a *Admin) createGroup(ctx context.Context, root confine.Dir, name string) 
 	return nil
 }
 
-// dropGroupRow deletes a removed group from a running node's database. The node would do that a moment
+// dropGroupRow deletes a removed group from the node's database. The node would do that
 // later, but not if the group is added again first. removal is the error of groups.Remove.
 func (a *Admin) dropGroupRow(ctx context.Context, name string, removal error) {
 	if removal != nil && !errors.Is(removal, groups.ErrFilesLeft) {
 		return
 	}
-	if conn, err := wdb.ConnectHome(ctx, a.node.Where); err == nil {
+	conn, err := wdb.ConnectHome(ctx, a.node.Where)
+	if err == nil {
 		defer conn.Close()
-		_ = conn.Do(ctx, "global delete-group "+name) // after a failure, the node deletes the row later
+		err = conn.Do(ctx, "global delete-group "+name)
+	} else {
+		err = globaldb.DeleteGroup(ctx, a.node.Where, name)
+	}
+	if err != nil {
+		fmt.Fprintf(a.node.Notes, "The group's agents are unassigned only when the node next runs, so don't add it again before that: %v.\n", err)
 	}
 }
 

@@ -22,7 +22,7 @@ import (
 
 // withFile opens the agent database of a stopped node, calls work and closes the
 // database.
-func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) error {
+func withFile(ctx context.Context, dir string, isMaster bool, work func(*agentdb.Store) error) error {
 	path := filepath.Join(dir, layout.GlobalDB)
 	if err := sqlitedb.MakeDir(filepath.Dir(path)); err != nil {
 		return err
@@ -31,7 +31,7 @@ func withFile(ctx context.Context, dir string, work func(*agentdb.Store) error) 
 	if cfg, problems := config.Load(config.LoadOptions{Home: dir}); !config.HasErrors(problems) {
 		keep = cfg.Backup.MaxFiles
 	}
-	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Backups: agentdb.BackupOptions{MaxFiles: keep}})
+	store, err := agentdb.Open(ctx, agentdb.Options{Path: path, Master: isMaster, Backups: agentdb.BackupOptions{MaxFiles: keep}})
 	if err != nil {
 		return err
 	}
@@ -55,11 +55,24 @@ func backupFile(ctx context.Context, dir string) (path string, err error) {
 	if errors.Is(err, agentdb.ErrNewSchema) || err == nil && version >= 0 && version < agentdb.BaseSchema {
 		return agentdb.BackupFile(ctx, file) // don't upgrade the schema: another release may still use the file
 	}
-	err = withFile(ctx, dir, func(s *agentdb.Store) error {
+	err = withFile(ctx, dir, false, func(s *agentdb.Store) error {
 		path, err = s.Backup(ctx)
 		return err
 	})
 	return path, err
+}
+
+// DeleteGroup deletes a group and its memberships from the database file of a stopped master, if the node has
+// created that file.
+func DeleteGroup(ctx context.Context, dir, name string) error {
+	version, err := agentdb.FileVersion(ctx, filepath.Join(dir, layout.GlobalDB))
+	if errors.Is(err, fs.ErrNotExist) || err == nil && version < agentdb.BaseSchema { // another release may still use an older file
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return withFile(ctx, dir, true, func(s *agentdb.Store) error { return s.DeleteGroup(ctx, name) })
 }
 
 // restoreFile replaces the database file of a stopped node with a backup. If the
@@ -81,7 +94,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 		save = false // no database to save
 	}
 	restore := func(s *agentdb.Store) error { return s.Restore(ctx, name, save) }
-	err = withFile(ctx, dir, restore)
+	err = withFile(ctx, dir, false, restore)
 	unusable := sqlitedb.IsBroken(err) || errors.Is(err, agentdb.ErrNewSchema) || errors.Is(err, agentdb.ErrNotAgents)
 	if !unusable || !isUnusable(ctx, path) {
 		return "", err
@@ -100,7 +113,7 @@ func restoreFile(ctx context.Context, dir, name string, save bool) (aside string
 		err = atomicfile.Write(root, layout.GlobalDB, nil, atomicfile.Options{Mode: 0o640})
 	}
 	if err == nil {
-		err = withFile(ctx, dir, restore)
+		err = withFile(ctx, dir, false, restore)
 	}
 	if err != nil {
 		return "", errors.Join(err, sqlitedb.Rename(aside, path))

@@ -95,6 +95,9 @@ func (s *Store) commitNewGroups(ctx context.Context, lease ledger.Lease, names [
 		}
 		if _, err := os.Stat(s.groupDir(name)); err == nil || name == agent.DefaultGroup {
 			changes = append(changes, agentrecord.PutGroup(name))
+			if s.o.NewGroup != nil && name != agent.DefaultGroup {
+				s.o.NewGroup(ctx, name)
+			}
 		}
 	}
 	if len(changes) == 0 {

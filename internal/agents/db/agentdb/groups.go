@@ -55,6 +55,9 @@ func (s *Store) InsertGroup(ctx context.Context, name string) error {
 	if err := agent.CheckGroupName(name); err != nil {
 		return fmt.Errorf("insert group: %w", err)
 	}
+	if err := s.announceIfNew(ctx, name); err != nil {
+		return err
+	}
 	return s.writeGroups(ctx, func(t *tx) error {
 		if err := t.exec("INSERT INTO `group` (name) VALUES (?1)", name); err != nil {
 			return err

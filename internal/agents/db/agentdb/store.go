@@ -70,6 +70,11 @@ type Options struct {
 	// Removed receives the last groups of each agent that leaves the database. It may be nil.
 	Removed *removedagents.Table
 
+	// NewGroup is called on a master before it adds a group that the cluster doesn't have, however that
+	// group was created. It isn't called for the groups that a restore or a rebuild brings back. It must
+	// not use the Store, and may be nil.
+	NewGroup func(ctx context.Context, name string)
+
 	// Readers is the number of reads that may run concurrently. The default is 4.
 	Readers int
 

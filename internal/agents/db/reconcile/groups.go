@@ -97,6 +97,9 @@ func (r *Reconciler) reconcileGroups(ctx context.Context, result *Result) error 
 		}
 		*count++
 	}
+	if i := slices.Index(missing, defaultGroup); i >= 0 { // it comes last, so that the groups of a rebuilt database don't count as new
+		missing = append(slices.Delete(missing, i, i+1), defaultGroup)
+	}
 	for _, name := range missing {
 		do("insert", name, r.cfg.Groups.InsertGroup, &result.GroupsAdded)
 	}

@@ -62,7 +62,12 @@ func TestReconciler_OverARealDatabase(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	store, err := agentdb.Open(t.Context(), agentdb.Options{Path: filepath.Join(home, "queue/db/global.db")})
+	var announced []string
+	store, err := agentdb.Open(t.Context(), agentdb.Options{
+		Path:     filepath.Join(home, "queue/db/global.db"),
+		Master:   true,
+		NewGroup: func(_ context.Context, name string) { announced = append(announced, name) },
+	})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,6 +106,14 @@ func TestReconciler_OverARealDatabase(t *testing.T) {
 	}
 	if result, err := r.Round(ctx); err != nil || result != (reconcile.Result{}) {
 		t.Errorf("nothing to do: %+v, %v", result, err)
+	}
+
+	// The groups that fill an empty database aren't new, but a later directory is.
+	if err := os.Mkdir(filepath.Join(home, "etc/shared/shop"), 0o770); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := r.Round(ctx); err != nil || !slices.Equal(announced, []string{"shop"}) {
+		t.Errorf("the new groups are %q, %v", announced, err)
 	}
 	if err := store.SetKey(ctx, agent.Key{ID: 7, Address: "10.0.0.7", Secret: agent.NewSecret("ke")}); err != nil {
 		t.Fatal(err)

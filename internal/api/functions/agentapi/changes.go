@@ -62,7 +62,7 @@ type ChangeConfig struct {
 	Guard *guard.Guard
 	// LacksSharedFiles reports whether an agent of this node hasn't got its groups' present files. It may be nil.
 	LacksSharedFiles func(ctx context.Context, id agent.ID) bool
-	// GroupCreated is called with the name of each new group. It may be nil.
+	// GroupCreated is called with the name of each new group, even if the database is external. It may be nil.
 	GroupCreated func(ctx context.Context, name string)
 }
 
