@@ -14385,6 +14385,9 @@ components:
         id: {type: integer}
         username: {type: string}
         allow_run_as: {type: boolean}
+        locked:
+          description: Present if a restore has locked the user. A new password unlocks the user. Wazuh lacks this field.
+          type: boolean
         roles:
           description: The IDs of the user's roles, in order.
           type: array

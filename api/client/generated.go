@@ -2832,6 +2832,9 @@ type User struct {
 	AllowRunAs bool `json:"allow_run_as,omitempty,omitzero"`
 	ID         int  `json:"id,omitempty,omitzero"`
 
+	// Locked Present if a restore has locked the user. A new password unlocks the user. Wazuh lacks this field.
+	Locked bool `json:"locked,omitempty,omitzero"`
+
 	// Roles The IDs of the user's roles, in order.
 	Roles    []int  `json:"roles,omitempty,omitzero"`
 	Username string `json:"username,omitempty,omitzero"`

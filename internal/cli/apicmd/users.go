@@ -67,13 +67,14 @@ type userReport struct {
 	User     string             `json:"user"`
 	Roles    []string           `json:"roles"`
 	RunAs    bool               `json:"run_as"`
+	IsLocked bool               `json:"locked,omitempty"`
 	Password string             `json:"password,omitempty"` // only if "users add" has generated it
 	Existed  bool               `json:"existed,omitempty"`  // "users add" has changed nothing, not even the password
 	Policies []directory.Policy `json:"policies,omitempty"` // only from "users show"
 }
 
 func reportOf(d *directory.Directory, u directory.Item) userReport {
-	return userReport{ID: u.ID, User: u.Username, Roles: directory.NamesOf(d.Roles, u.Roles), RunAs: u.RunAs}
+	return userReport{ID: u.ID, User: u.Username, Roles: directory.NamesOf(d.Roles, u.Roles), RunAs: u.RunAs, IsLocked: u.IsLocked}
 }
 
 func (r userReport) roles() string {
@@ -93,6 +94,9 @@ func (c *usersListCmd) Run(e *command.Env) error {
 		for i, u := range d.Users {
 			users[i] = reportOf(d, u)
 			rows[i] = []string{strconv.Itoa(u.ID), terminal.Printable(u.Username), users[i].roles()}
+			if u.IsLocked {
+				rows[i][1] += " (locked)"
+			}
 		}
 		if c.JSON {
 			return command.WriteJSON(e.Out, map[string]any{"users": users})
@@ -124,6 +128,9 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 // text returns the output of "testudo users show".
 func (r userReport) text(width int) string {
 	text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", terminal.Printable(r.User), r.ID, r.roles())
+	if r.IsLocked {
+		text += "Locked by a restore. To unlock the user, set a password with 'testudo users password'.\n"
+	}
 	if r.RunAs {
 		text += "May log in on behalf of others (run_as).\n"
 	}

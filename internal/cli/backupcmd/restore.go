@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"testudo/internal/agents/db/agentdb"
+	"testudo/internal/cli/clustercmd"
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/backup"
@@ -24,6 +25,7 @@ type Restore struct {
 	Check   bool   `xor:"mode" help:"Only verify the archive, and say what it holds."`
 	Cluster bool   `xor:"mode" help:"Take an elected cluster back: its keys, groups, rules, settings and users. Run it on the master."`
 	Keys    string `xor:"mode" placeholder:"FILE" help:"Give a fixed master this client.keys, such as a worker's, so that newer agents stay; - is standard input."`
+	clustercmd.AccessFlag
 	command.YesFlag
 	StoreFlags
 }
@@ -135,13 +137,14 @@ func (c *Restore) restoreNode(e *command.Env, archive *recovery.Archive, content
 		Dir:      home.LocateNew(c.Home),
 		KeysFile: c.Keys,
 		Keys:     keys,
+		Access:   c.Choice(),
 		Caller:   e.Caller(),
 	})
 	if err != nil {
 		return err
 	}
 	explanation := listFiles("replaces", plan.Replaced) + listFiles("deletes", plan.Deleted) +
-		listFiles("has no copy of", archive.LeftOut.Names()) + explain(plan, archive) + explainAlerts(plan, archive)
+		listFiles("has no copy of", archive.LeftOut.Names()) + explain(plan, archive, c.AccessFlag) + explainAlerts(plan, archive)
 	if err := c.Confirm(e, explanation, "Restore it?"); err != nil {
 		return err
 	}

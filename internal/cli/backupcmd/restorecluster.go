@@ -11,6 +11,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/installation/home"
 	"testudo/internal/ops/backup"
+	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/recovery"
 	"testudo/internal/platform/objectstore/storeconfig"
 	"testudo/internal/platform/terminal"
@@ -36,13 +37,13 @@ func (c *Restore) restoreLedger(e *command.Env, archive *recovery.Archive, made 
 	if err := recovery.CheckLedger(e.Ctx, dir, c.source(), cluster); err != nil {
 		return err
 	}
-	masters := clustercmd.MastersRestore{YesFlag: c.YesFlag}
+	masters := clustercmd.MastersRestore{AccessFlag: c.AccessFlag, YesFlag: c.YesFlag}
 	masters.Home = c.Home
 	masters.JSON = c.JSON
 	if err := masters.ConfirmRestore(e, c.source(), made, archive); err != nil {
 		return err
 	}
-	report, kept, err := recovery.RestoreLedger(e.Ctx, dir, write)
+	report, kept, err := recovery.RestoreLedger(e.Ctx, dir, c.Choice(), write)
 	if err != nil {
 		return err
 	}
@@ -50,10 +51,10 @@ func (c *Restore) restoreLedger(e *command.Env, archive *recovery.Archive, made 
 		"restore the other master-eligible nodes, or forget them and invite new ones."
 	if kept != "" {
 		message = "Took the cluster back to " + c.source() + ". " +
-			"To undo that, run 'testudo restore " + terminal.EscapeArg(kept) + "' on the master."
+			"To undo that, run 'testudo restore " + terminal.EscapeArg(kept) + " --access backup' on the master."
 	}
 	report.Message = message
-	return e.Show(c.JSON, report, terminal.Printable(message)+"\n") // no table: the members are still taking up their roles
+	return e.Show(c.JSON, report, ctl.MessageText(report)) // no table: the members are still taking up their roles
 }
 
 // flagsError is the error for flags that don't apply to a backup of only a part of a node.

@@ -31,7 +31,7 @@ func listFiles(verb string, names []string) string {
 }
 
 // explain says what a restore will change.
-func explain(p *recovery.Plan, archive *recovery.Archive) string {
+func explain(p *recovery.Plan, archive *recovery.Archive, access clustercmd.AccessFlag) string {
 	text := fmt.Sprintf("%s becomes %s.\n", p.Dir, origin(archive))
 	if p.IsRunning() {
 		text += "Its node is stopped meanwhile.\n"
@@ -49,11 +49,11 @@ func explain(p *recovery.Plan, archive *recovery.Archive) string {
 	case backup.Witness:
 		return text
 	}
-	return text + explainMaster(p) + archive.TrustChanges(p.Dir) + explainAgents(p)
+	return text + explainMaster(p, access) + archive.TrustChanges(p.Dir) + explainAgents(p)
 }
 
 // explainMaster says which of a fixed master's data goes back.
-func explainMaster(p *recovery.Plan) (text string) {
+func explainMaster(p *recovery.Plan, access clustercmd.AccessFlag) (text string) {
 	replaced := "If this machine replaces another, that one must stay off.\n"
 	loses := "The node loses"
 	if p.MayHaveWorkers() {
@@ -63,8 +63,8 @@ func explainMaster(p *recovery.Plan) (text string) {
 	if !p.IsRunning() {
 		text += replaced
 	}
-	text += loses + " the groups, rules, settings and other changes that are newer than the backup.\n" + clustercmd.UsersGoBack
-	for _, warning := range p.Warnings {
+	text += loses + " the groups, rules, settings and other changes that are newer than the backup.\n" + access.Explain(p.KnowsUsers)
+	for _, warning := range slices.Concat(p.Withheld, p.Warnings) {
 		text += warning + "\n"
 	}
 	return text
@@ -145,5 +145,5 @@ func restoredText(r *recovery.Restored) string {
 	if r.Ready {
 		last = "The node is running and ready."
 	}
-	return terminal.PrintableLines(slices.Concat(lines, r.Next, []string{last}))
+	return terminal.PrintableLines(slices.Concat(lines, r.Withheld, r.Next, []string{last}))
 }

@@ -9,6 +9,7 @@ import (
 	"testudo/internal/cli/command"
 	"testudo/internal/feature/statetables"
 	"testudo/internal/installation/home"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/ctl"
 	"testudo/internal/ops/recovery"
@@ -221,7 +222,35 @@ func (c *mastersBackupCmd) Run(e *command.Env) error {
 type MastersRestore struct {
 	mastersFlags
 	File string `arg:"" placeholder:"FILE" help:"The backup; - is standard input. The node reads a file itself, so its account needs access."`
+	AccessFlag
 	command.YesFlag
+}
+
+// AccessFlag chooses whose users and credentials apply after a restore.
+type AccessFlag struct {
+	Access string `enum:"both,backup,current" default:"both" help:"Whose users, roles and enrolment password apply afterwards. With both, nobody gets more access than the backup and the current state both grant. backup also brings back revoked access."`
+}
+
+// Choice returns the flag's value.
+func (f AccessFlag) Choice() ledger.Access {
+	if f.Access == "both" {
+		return ledger.AccessOfBoth
+	}
+	return ledger.Access(f.Access)
+}
+
+// Explain says what a restore of the master's state does to the users. isKnown is false if the present
+// users are lost.
+func (f AccessFlag) Explain(isKnown bool) string {
+	const loginsEnd = "All login tokens end. Removed agents can connect again.\n"
+	switch {
+	case !isKnown || f.Choice() == ledger.AccessOfBackup:
+		return "The users go back: newer users are deleted, and deleted users and old passwords work again.\n" + loginsEnd
+	case f.Choice() == ledger.AccessOfPresent:
+		return "The users, their roles and their passwords stay as they are now.\n" + loginsEnd
+	}
+	return "The users go back, but revoked access doesn't: users that were removed or got a new password since are locked. " +
+		"To choose one side instead, add --access backup or --access current.\n" + loginsEnd
 }
 
 // Run asks for confirmation, then tells the node to restore a backup.
@@ -240,7 +269,7 @@ func (c *MastersRestore) Run(e *command.Env) error {
 	if err := c.ConfirmRestore(e, path, info.ModTime(), nil); err != nil {
 		return err
 	}
-	return c.run(e, failover.Request{Op: failover.OpRestore, File: path})
+	return c.run(e, failover.Request{Op: failover.OpRestore, File: path, Access: c.Choice()})
 }
 
 // restorePiped passes the node a copy of a pipe's content.
@@ -254,12 +283,12 @@ func (c *MastersRestore) restorePiped(e *command.Env) error {
 	if err := c.ConfirmRestore(e, command.InputName(c.File), time.Time{}, nil); err != nil {
 		return err
 	}
-	report, _, err := recovery.RestoreLedger(e.Ctx, dir, recovery.CopyOf(f))
+	report, _, err := recovery.RestoreLedger(e.Ctx, dir, c.Choice(), recovery.CopyOf(f))
 	if err != nil {
 		return err
 	}
 	report.Message = "Restored the replicated state from " + command.InputName(c.File) + "."
-	return e.Show(c.JSON, report, terminal.Printable(report.Message)+"\n")
+	return e.Show(c.JSON, report, ctl.MessageText(report))
 }
 
 // ConfirmRestore checks that the node may replace the replicated state, and asks the operator.
@@ -282,7 +311,7 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 	}
 	explanation := fmt.Sprintf("The keys, groups, synchronised files, users and inbox of the whole cluster become those in %s,\n"+
 		"a file of %s. Later changes are lost: agents that have enrolled since then must enrol again.\n",
-		path, date) + UsersGoBack + retentionGoesBack
+		path, date) + c.Explain(s.Master != "") + retentionGoesBack
 	if s.Master == "" {
 		explanation += "That includes changes which other members still have. " +
 			"To keep those, use 'testudo ctl masters promote' instead.\n" + LaterChangesUnknown + IDsAwaitWorkers
@@ -304,9 +333,6 @@ func (c *MastersRestore) ConfirmRestore(e *command.Env, path string, made time.T
 
 // Warnings for a restore of the master's state.
 const (
-	UsersGoBack = "The API's users go back: newer users are deleted, and deleted users and old passwords work again; " +
-		"check 'testudo users' afterwards. Removed agents can connect again.\n" +
-		"All login tokens end, so that revoked ones stay revoked.\n"
 	retentionGoesBack = "If the backup has a shorter retention, that waits a day before it deletes alerts; " +
 		"'testudo status' then says which.\n"
 	LaterChangesUnknown = "This home can't know which users and agents were removed since the backup, " +

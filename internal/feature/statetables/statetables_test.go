@@ -28,7 +28,7 @@ func TestAll_AreComplete(t *testing.T) {
 			"IfUnreadable":                        d.IfUnreadable != "" || d.Storage == ledger.LedgerOnly,
 			"one of a Store's reactions":          isStoresReaction || !d.HasFile(),
 			"a Check":                             d.Check != nil || !d.HasFile(),
-			"GoBack, because its files go back":   isStored || d.OnRestore.Text == ledger.GoBack.Text,
+			"GoBack, because its files go back":   isStored || strings.HasPrefix(d.OnRestore.Text, ledger.GoBack.Text),
 			"a name that no other file's row has": !d.HasFile() || rowOf(d.Path()) == layout.TableFiles,
 		} {
 			if !holds {

@@ -15,6 +15,7 @@ type Restore struct {
 	// IsMove is set if the node seems to have been stopped since the backup, so that nothing is lost.
 	// The warnings about revocations stay all the same.
 	IsMove bool
+	Access Access
 }
 
 // HasPresent reports whether the table is known to have all changes since the backup. An empty one
@@ -29,6 +30,7 @@ type MergeFunc func(Restore) (records Records, isWhole bool)
 type RestoreRule struct {
 	Text     string // for docs/reference/state.md
 	merge    MergeFunc
+	withhold WithholdFunc // may be nil
 	goesBack bool
 	discards bool
 }
@@ -62,12 +64,14 @@ type Outcome struct {
 	Tables map[*Declaration]Records
 	// Warnings tell the operator which changes are lost, in the order of the declarations.
 	Warnings []string
+	// Notes say which access of the backup doesn't come back.
+	Notes []string
 }
 
 // DecidesRestore reports whether a restore must ask Declarations.Restore for the table's records. All
 // other state goes back to the backup unchanged.
 func (d *Declaration) DecidesRestore() bool {
-	return d.HasFile() || d.Revoke != nil || !d.OnRestore.goesBack
+	return d.HasFile() || d.Revoke != nil || !d.OnRestore.goesBack || d.OnRestore.withhold != nil
 }
 
 // Restore decides the records of the given tables after a restore, in a home or in the ledger. made
@@ -82,7 +86,9 @@ func (all Declarations) Restore(tables map[*Declaration]Restore, made time.Time)
 			continue
 		}
 		isUnchanged := r.IsCurrent && r.Present.Equal(r.Backup)
-		r.Backup = d.revoked(r.Backup)
+		allowed, notes := d.withheld(r)
+		outcome.Notes = append(outcome.Notes, notes...)
+		r.Backup = d.revoked(allowed)
 		records, isWhole := d.OnRestore.merge(r)
 		outcome.Tables[d] = Records{}
 		maps.Copy(outcome.Tables[d], records)

@@ -12,6 +12,7 @@ import (
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/cluster/transport/operator"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/lifecycle"
 	"testudo/internal/platform/logging"
 )
@@ -40,6 +41,8 @@ type Request struct {
 	// Survivors names the members that must still answer for OpPromote.
 	Survivors []string `json:"survivors,omitempty"`
 	Addresses []string `json:"addresses,omitempty"` // HOST or HOST:PORT
+
+	Access ledger.Access `json:"access,omitempty"` // for OpRestore
 }
 
 // The values of Report.Mode.
@@ -57,6 +60,8 @@ type Report struct {
 	Replica *replica.Status     `json:"replica,omitempty"` // only with ModeEligible
 	Masters []findmaster.Master `json:"masters,omitempty"` // the list that the node follows as a worker
 	Message string              `json:"message,omitempty"` // the outcome of a command
+
+	Withheld []string `json:"withheld,omitempty"` // which access of a backup OpRestore hasn't brought back
 }
 
 // Command shows or changes the master-eligible nodes. A client waits longer than the node, whose
@@ -111,9 +116,10 @@ func (c *Controller) Handle(ctx context.Context, request Request) (Report, error
 		return Report{}, c.copyForDailyBackup(ctx, request.File)
 	}
 	var message string
+	var withheld []string
 	if request.Op != OpStatus {
 		var err error
-		if message, err = c.change(ctx, request); err != nil {
+		if message, err = c.change(ctx, request, &withheld); err != nil {
 			return Report{}, err
 		}
 		c.cfg.Log.Info("Ran an operator's command: "+message, slog.String("command", "masters "+request.Op))
@@ -123,6 +129,7 @@ func (c *Controller) Handle(ctx context.Context, request Request) (Report, error
 		report.Replica = c.withRevocation(own.Survey(ctx))
 	}
 	report.Message = message
+	report.Withheld = withheld
 	return report, nil
 }
 
@@ -137,8 +144,8 @@ func (c *Controller) copyForDailyBackup(ctx context.Context, path string) error 
 }
 
 // change runs a command and returns a message about its outcome. Only one command can run
-// at a time.
-func (c *Controller) change(ctx context.Context, r Request) (string, error) {
+// at a time. OpRestore sets withheld; see Report.Withheld.
+func (c *Controller) change(ctx context.Context, r Request, withheld *[]string) (string, error) {
 	release, err := c.beginCommand()
 	if err != nil {
 		return "", err
@@ -166,7 +173,8 @@ func (c *Controller) change(ctx context.Context, r Request) (string, error) {
 		err := c.backup(ctx, e.replica, r.File)
 		return "Saved the replicated state in " + r.File + ". It holds all keys, so keep it secret.", err
 	case OpRestore:
-		return "Restored the replicated state from " + r.File + ".", c.restore(ctx, e.replica, r.File)
+		*withheld, err = c.restore(ctx, e.replica, r)
+		return "Restored the replicated state from " + r.File + ".", err
 	}
 	return "", fmt.Errorf("unknown command %s", logging.Quote(r.Op))
 }

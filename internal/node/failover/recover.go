@@ -82,19 +82,21 @@ func (c *Controller) backup(ctx context.Context, own *replica.Replica, path stri
 	return nil
 }
 
-// restore replaces the ledger with a backup, and waits for the next master.
-func (c *Controller) restore(ctx context.Context, own *replica.Replica, path string) error {
+// restore replaces the ledger with a backup, and waits for the next master. It returns notes about
+// the access that hasn't come back.
+func (c *Controller) restore(ctx context.Context, own *replica.Replica, r Request) (withheld []string, _ error) {
 	if c.follower.MasterAnswers(ctx) { // refuse if another master exists: on a node that can't join it, a restore would create a second cluster
-		return errors.New("this node isn't the master; restore the backup there")
+		return nil, errors.New("this node isn't the master; restore the backup there")
 	}
-	f, err := os.Open(path)
+	f, err := os.Open(r.File)
 	if err != nil {
-		return fmt.Errorf("read the backup as the node's user: %w", err)
+		return nil, fmt.Errorf("read the backup as the node's user: %w", err)
 	}
 	defer func() { _ = f.Close() }()
-	if err := own.Restore(ctx, f); err != nil {
-		return fmt.Errorf("restore %s: %w", path, err)
+	withheld, err = own.Restore(ctx, f, r.Access)
+	if err != nil {
+		return nil, fmt.Errorf("restore %s: %w", r.File, err)
 	}
 	_, err = waitMaster(ctx, own, "")
-	return err
+	return withheld, err
 }

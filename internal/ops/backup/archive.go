@@ -17,6 +17,7 @@ import (
 	"io/fs"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -185,11 +186,14 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 
 func isStateToCompare(name string) bool {
 	isTable, _ := path.Match(layout.TableFiles, name) // the pattern is valid
-	return isTable || name == layout.KeysMark || name == layout.TrustedList || daymerge.NeedsText(name)
+	isUsers := path.Dir(name) == layout.SecurityDir && slices.Contains([]string{"rbac.db", "security.yaml"}, path.Base(name))
+	files := []string{layout.KeysMark, layout.TrustedList, layout.EnrolPassword, layout.Settings, config.ConfPath}
+	return isTable || isUsers || slices.Contains(files, name) || daymerge.NeedsText(name)
 }
 
 // Text returns the content of a small file that a restore compares with the home's: the highest agent id,
-// the trusted addresses, a small table, a position or a checksum file. It returns nil for other files.
+// the trusted addresses, the users, the settings, a small table, a position or a checksum file.
+// It returns nil for other files.
 func (c *Contents) Text(name string) []byte { return c.entries[name].text }
 
 // ReadTable is like Text, in the form of a ledger.Reader.

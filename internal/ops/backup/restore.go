@@ -302,6 +302,10 @@ func (r *restorer) apply(ctx context.Context, archive io.Reader) error {
 		return err
 	}
 	for _, name := range sorted.Keys(r.Extra) {
+		if r.isReadOnly(name) {
+			r.ReadOnly = append(r.ReadOnly, name)
+			continue
+		}
 		h := &tar.Header{Mode: cmp.Or(r.archive.entries[name].mode, 0o640), Uid: -1}
 		if err := r.writeText(name, h, r.Extra[name]); err != nil {
 			return err

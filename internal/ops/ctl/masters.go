@@ -91,11 +91,16 @@ func MastersText(r failover.Report, now time.Time, width int) string {
 // followed by the current members.
 func OutcomeText(r failover.Report, now time.Time, width int) string {
 	var b strings.Builder
-	fmt.Fprintln(&b, printable(r.Message))
+	b.WriteString(MessageText(r))
 	if r.Replica != nil && !r.Replica.Removed {
 		writeMembers(&b, r.Replica, now, width)
 	}
 	return b.String()
+}
+
+// MessageText is like OutcomeText, without the members.
+func MessageText(r failover.Report) string {
+	return terminal.PrintableLines(append([]string{r.Message}, r.Withheld...))
 }
 
 // writeMembers writes the table of members, and a warning if their number is a poor choice

@@ -97,7 +97,7 @@ func afterRestore(d *ledger.Declaration, isLost bool) string {
 	switch rule := d.OnRestore.Text; {
 	case rule == ledger.Discard.Text && isLost:
 		return ""
-	case rule == ledger.GoBack.Text || isLost:
+	case strings.HasPrefix(rule, ledger.GoBack.Text) || isLost:
 		return "1"
 	}
 	return "12"
@@ -271,6 +271,11 @@ func elect(t *testing.T, voter *replica.Replica, dir string) *master {
 	return lead(t, dir, lease)
 }
 
+func restore(t *testing.T, voter *replica.Replica, backup io.Reader) error {
+	_, err := voter.Restore(t.Context(), backup, ledger.AccessOfBoth)
+	return err
+}
+
 func TestAccident_FailoverAndRestoreOfTheLedger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		voter := newVoter(t, true)
@@ -288,11 +293,11 @@ func TestAccident_FailoverAndRestoreOfTheLedger(t *testing.T) {
 			}
 		}
 
-		check.Must(t, voter.Restore(t.Context(), bytes.NewReader(backup.Bytes())))
+		check.Must(t, restore(t, voter, bytes.NewReader(backup.Bytes())))
 		elect(t, voter, t.TempDir()).wantRestored(false, statetables.All().Warnings(true))
 
 		onNewDisk := newVoter(t, false)
-		check.Must(t, onNewDisk.Restore(t.Context(), &backup))
+		check.Must(t, restore(t, onNewDisk, &backup))
 		elect(t, onNewDisk, t.TempDir()).wantRestored(true, statetables.All().Warnings(false))
 	})
 }

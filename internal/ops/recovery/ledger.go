@@ -11,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/election/replica"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/node/failover"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/ctl"
@@ -58,7 +59,9 @@ func CheckLedger(ctx context.Context, dir, file, cluster string) error {
 
 // RestoreLedger makes the node in dir load the replicated state that write provides. If the
 // cluster has a master, the present state is first saved in the file kept.
-func RestoreLedger(ctx context.Context, dir string, write func(io.Writer) error) (report failover.Report, kept string, err error) {
+func RestoreLedger(
+	ctx context.Context, dir string, access ledger.Access, write func(io.Writer) error,
+) (report failover.Report, kept string, err error) {
 	ask := func(request failover.Request) (failover.Report, error) {
 		answer, err := ctl.New(dir).Masters(ctx, request)
 		return answer, ctl.WithRemedy(err, dir)
@@ -78,6 +81,6 @@ func RestoreLedger(ctx context.Context, dir string, write func(io.Writer) error)
 			return report, "", fmt.Errorf("can't keep the present state, so nothing was changed: %w", err)
 		}
 	}
-	report, err = ask(failover.Request{Op: failover.OpRestore, File: state})
+	report, err = ask(failover.Request{Op: failover.OpRestore, File: state, Access: access})
 	return report, kept, err
 }

@@ -10,6 +10,7 @@ import (
 
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/layout"
+	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
 	"testudo/internal/platform/sorted"
@@ -21,6 +22,7 @@ type Options struct {
 	Dir      string // empty, or the home of the same node
 	KeysFile string // a client.keys that a fixed master gets instead of the archive's, or ""
 	Keys     []byte // the content of KeysFile if that is a pipe; a file is read after the node has stopped
+	Access   ledger.Access
 	Caller   localnode.Caller
 }
 
@@ -29,6 +31,8 @@ type Plan struct {
 	Options
 	Replaced, Deleted []string // files of the home
 	Warnings          []string // which changes of a fixed master's small tables are lost
+	Withheld          []string // which access of the backup doesn't come back
+	KnowsUsers        bool     // the home's users are readable, and descend from the backup's
 
 	archive *Archive
 	target  backup.Target
@@ -100,7 +104,11 @@ func (p *Plan) MayHaveWorkers() bool {
 }
 
 func (p *Plan) renewTarget(ctx context.Context) (err error) {
-	if p.target, p.Warnings, err = targetFor(ctx, p.Options, p.archive.Contents); err != nil {
+	p.target, p.Warnings, err = targetFor(ctx, p.Options, p.archive.Contents)
+	if err == nil {
+		err = p.withholdAccess(ctx)
+	}
+	if err != nil {
 		return fmt.Errorf("can't restore %s: %w", terminal.Printable(p.archive.Node), err)
 	}
 	return nil

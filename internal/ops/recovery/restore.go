@@ -32,6 +32,8 @@ type Restored struct {
 	Ready   bool     `json:"ready"`
 	Next    []string `json:"next"` // what the operator must know or do
 
+	Withheld []string `json:"withheld,omitempty"` // which access of the backup hasn't come back
+
 	AwaitsLedger bool `json:"-"` // the node starts without the replicated state that the archive has
 }
 
@@ -57,7 +59,7 @@ func (p *Plan) Apply(ctx context.Context, content io.ReadSeeker) (*Restored, err
 		return nil, fmt.Errorf("restore %s, whose node is stopped: %w", p.Dir, err)
 	}
 
-	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result}
+	report := &Restored{Home: p.Dir, Node: p.archive.Node, Result: result, Withheld: p.Withheld}
 	staysRoot := p.IsRunning() && p.process.IsRoot()
 	report.Next = nextSteps(ctx, before, p.archive, staysRoot)
 	report.Next = append(report.Next, prepareStores(p.Dir, p.archive.Kind)...)

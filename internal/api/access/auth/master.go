@@ -100,12 +100,13 @@ func (m *master) checkPassword(ctx context.Context, name, given string, _ netip.
 	return receiptOf(hash), nil
 }
 
-// userWithPassword returns the named user, or nil if there is none or it logs in by single sign-on.
+// userWithPassword returns the named user, or nil if there is none, it is locked, or it logs in by single sign-on.
 func userWithPassword(db *userdb.Snapshot, name string) *userdb.User {
-	if userdb.IsPerson(name) || IsAPITokenUser(name) {
+	u := db.User(name)
+	if u == nil || u.IsLocked() || userdb.IsPerson(name) || IsAPITokenUser(name) {
 		return nil
 	}
-	return db.User(name)
+	return u
 }
 
 func receiptOf(hash string) string {
@@ -117,7 +118,7 @@ func receiptOf(hash string) string {
 // always the same one for a given name. The refusal then takes as long as for a wrong
 // password, whichever kinds of hashes the database holds.
 func (m *master) decoy(db *userdb.Snapshot, name string) string {
-	ids := slices.DeleteFunc(db.IDs(userdb.Users), func(id int) bool { return userdb.IsPerson(db.Users[id].Name) })
+	ids := slices.DeleteFunc(db.IDs(userdb.Users), func(id int) bool { return userWithPassword(db, db.Users[id].Name) == nil })
 	if len(ids) == 0 {
 		return ""
 	}

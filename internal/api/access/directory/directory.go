@@ -23,6 +23,7 @@ type Item struct {
 	ID                     int
 	Name, Username         string
 	RunAs                  bool `json:"allow_run_as"`
+	IsLocked               bool `json:"locked"`
 	Roles, Users, Policies []int
 	Rules                  []int
 	Policy                 Policy

@@ -126,6 +126,7 @@ func (s *Snapshot) addRecord(r ledger.Record) error {
 		s.removed[e.Name] = removedPerson{id, e.Hash}
 	case k == Users:
 		s.Users[id] = &User{ID: id, Name: e.Name, Hash: e.Hash, RunAs: e.RunAs, Roles: e.Roles, created: e.Created}
+		s.byName[e.Name] = s.Users[id]
 	case k == Roles:
 		s.Roles[id] = &Role{ID: id, Name: e.Name, Policies: e.Policies, Rules: e.Rules, created: e.Created}
 	case !json.Valid([]byte(e.Definition)):

@@ -43,6 +43,11 @@ func (s Settings) validate() error {
 	return nil
 }
 
+// text returns the content of security.yaml.
+func (s Settings) text() []byte {
+	return fmt.Appendf(nil, "auth_token_exp_timeout: %d\nrbac_mode: %s\n", s.TokenSeconds, s.Mode)
+}
+
 // quotedNumber finds a value such as "900", which the decoder would refuse for an int.
 var quotedNumber = lazyregexp.New(`(: +)["']([1-9][0-9]*)["']`)
 
@@ -99,7 +104,7 @@ func (s *Store) SetSettings(ctx context.Context, settings Settings) error {
 		if err := s.makeDir(); err != nil {
 			return err
 		}
-		text := fmt.Appendf(nil, "auth_token_exp_timeout: %d\nrbac_mode: %s\n", settings.TokenSeconds, settings.Mode)
+		text := settings.text()
 		if err := s.commit(ctx, ledger.Put(ledger.Security, fileKey(SettingsFile), text)); err != nil {
 			return err
 		}

@@ -4,11 +4,12 @@ import "testudo/internal/installation/ledger"
 
 // Table holds the rows of rbac.db, and the files beside it.
 var Table = &ledger.Declaration{
-	Name:         ledger.Security,
-	Holds:        "users, roles, policies, revocations and the key that signs login tokens",
-	Storage:      ledger.OwnFiles,
-	OnRestore:    ledger.GoBack,
-	IfLost:       "Newer users are deleted, and deleted users and old passwords work again. All login tokens end.",
+	Name:      ledger.Security,
+	Holds:     "users, roles, policies, revocations and the key that signs login tokens",
+	Storage:   ledger.OwnFiles,
+	OnRestore: ledger.GoBackWithout(withholdRevoked),
+	IfLost: "Newer users are deleted, and all login tokens end. " +
+		"On a new disk, deleted users, old passwords and removed roles work again.",
 	IfUnreadable: "nobody can log in until it is repaired",
 	Revoke:       dropSigningKey,
 	RevokedFiles: []string{PrivateKeyFile, PublicKeyFile},

@@ -48,6 +48,8 @@ type userJSON[R any] struct {
 	Name  string `json:"username"`
 	RunAs bool   `json:"allow_run_as"`
 	Roles []R    `json:"roles"`
+
+	IsLocked bool `json:"locked,omitempty"`
 }
 
 // definitionJSON is a policy or a rule in an answer.
@@ -61,7 +63,7 @@ type definitionJSON struct {
 
 func userItem(s *userdb.Snapshot, id int) any {
 	u := s.Users[id]
-	return userJSON[int]{u.ID, u.Name, u.RunAs, notNull(u.Roles)}
+	return userJSON[int]{u.ID, u.Name, u.RunAs, notNull(u.Roles), u.IsLocked()}
 }
 
 func roleItem(s *userdb.Snapshot, id int) any {

@@ -130,7 +130,7 @@ func (a *API) getMe(ctx context.Context, _ *dapi.Call, args meArgs) (result.Resu
 		Policies []definitionJSON `json:"policies"`
 		Rules    []definitionJSON `json:"rules"`
 	}
-	me := userJSON[roleJSON]{u.ID, u.Name, u.RunAs, []roleJSON{}}
+	me := userJSON[roleJSON]{ID: u.ID, Name: u.Name, RunAs: u.RunAs, Roles: []roleJSON{}}
 	for _, id := range args.Token.Roles {
 		role := s.Roles[id]
 		if role == nil {

@@ -193,35 +193,40 @@ func (r *Replica) storeContents(ctx context.Context, archive *tar.Reader) error 
 }
 
 // Restore atomically replaces the ledger with a backup. The members stay as they are, and
-// Config.Declared decides about the tables.
+// Config.Declared decides about the tables. The result says which access hasn't come back.
 // On the master it ends the term, so that the services which own the tables reload them. On a
 // node without a copy of the ledger it founds a cluster, unless a master answers.
-func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
+func (r *Replica) Restore(ctx context.Context, from io.Reader, access ledger.Access) (withheld []string, _ error) {
 	id, in := r.current()
 	lease := in.leading().currentLease()
 	var peers answers
 	if lease == nil {
 		if id.Witness || len(membersOf(id, in)) > 0 {
-			return errors.New("this node isn't the master; restore the backup there")
+			return nil, errors.New("this node isn't the master; restore the backup there")
 		}
 		var err error
 		if peers, err = r.askWithoutMaster(ctx); err != nil {
-			return fmt.Errorf("this node can't found a cluster from the backup: %w", err)
+			return nil, fmt.Errorf("this node can't found a cluster from the backup: %w", err)
 		}
 	}
 	header, t, err := r.readBackup(ctx, from)
 	if err != nil {
-		return fmt.Errorf("can't read the backup: %w", err)
+		return nil, fmt.Errorf("can't read the backup: %w", err)
 	}
 	reason := byOperator + "restored a backup on " + id.Name
 	if lease != nil {
-		amendments := func() []ledger.Change { return r.amendments(t, header.Made, lease) }
-		return lease.restore(ctx, t, amendments, reason)
+		amendments := func() (changes []ledger.Change) {
+			changes, withheld = r.amendments(t, header.Made, access, lease)
+			return changes
+		}
+		err := lease.restore(ctx, t, amendments, reason)
+		return withheld, err
 	}
-	for _, c := range r.amendments(t, header.Made, nil) {
+	changes, _ := r.amendments(t, header.Made, access, nil) // without the present state, nothing is withheld
+	for _, c := range changes {
 		t.change(c)
 	}
-	return r.do(ctx, func(id identity) error {
+	return nil, r.do(ctx, func(id identity) error {
 		if _, in := r.current(); len(membersOf(id, in)) > 0 {
 			return errors.New("this node has joined a cluster meanwhile; restore the backup on the master")
 		}
@@ -239,13 +244,13 @@ func (r *Replica) Restore(ctx context.Context, from io.Reader) error {
 
 // amendments returns the changes that turn the tables of a backup into the restored ones. present is
 // nil if the cluster has lost its ledger.
-func (r *Replica) amendments(backup *tables, made time.Time, present *Lease) (changes []ledger.Change) {
+func (r *Replica) amendments(backup *tables, made time.Time, access ledger.Access, present *Lease) (changes []ledger.Change, withheld []string) {
 	versions := map[*ledger.Declaration]ledger.Restore{}
 	for _, d := range r.cfg.Declared {
 		if !d.IsReplicated() || !d.DecidesRestore() {
 			continue
 		}
-		v := ledger.Restore{Backup: ledger.Collect(backup.records[d.Name].all())}
+		v := ledger.Restore{Backup: ledger.Collect(backup.records[d.Name].all()), Access: access}
 		if present != nil {
 			v.Present = ledger.Collect(present.All(d.Name))
 			v.IsCurrent = true
@@ -265,7 +270,7 @@ func (r *Replica) amendments(backup *tables, made time.Time, present *Lease) (ch
 	for _, warning := range outcome.Warnings {
 		r.cfg.Log.Info("Restoring a backup. " + warning)
 	}
-	return changes
+	return changes, outcome.Notes
 }
 
 // restore replicates the tables to a staging area in many log entries, and then activates

@@ -89,7 +89,7 @@ func TestFeed_FollowsCommitsSnapshotsAndRestores(t *testing.T) {
 		if !late.has("1", "3") {
 			t.Errorf("a late observer has %v", late.records)
 		}
-		check.Must(t, a.Restore(t.Context(), &backup))
+		check.Must(t, restore(t, a, &backup))
 		allHave("1", "2")
 	})
 }

@@ -3,6 +3,7 @@ package replica
 import (
 	"bytes"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -66,7 +67,7 @@ func TestPromote_OldLineageGivesWayAndKeepsABackup(t *testing.T) {
 		}
 		backup, err := os.ReadFile(filepath.Join(a.cfg.Dir, "lineage-1.backup"))
 		check.Must(c.t, err)
-		check.Must(c.t, b.Restore(t.Context(), bytes.NewReader(backup)))
+		check.Must(c.t, restore(t, b, bytes.NewReader(backup)))
 		c.converge(two, "1", "only at a")
 		if _, restored := c.master(); lease.Epoch() != 0 || epoch == 0 || restored.Epoch() == 0 || restored.Epoch() == epoch {
 			t.Errorf("epochs: %d, %d, %d", lease.Epoch(), epoch, restored.Epoch())
@@ -176,7 +177,7 @@ func TestRestore_OldBackupSupersedesTheSurvivors(t *testing.T) {
 		c.wipe("a")
 		time.Sleep(2 * time.Second)
 		a = c.start("a")
-		check.Must(c.t, a.Restore(t.Context(), &backup))
+		check.Must(c.t, restore(t, a, &backup))
 		c.eventually("b joins", 10*time.Second, func() bool { return c.nodes["b"].Status().Master == "a" })
 	})
 }
@@ -329,18 +330,18 @@ func TestBackup_RestoresAndFounds(t *testing.T) {
 		check.Must(c.t, a.Backup(t.Context(), &backup))
 		c.put(lease, "2")
 
-		c.wantError(c.nodes["b"].Restore(t.Context(), bytes.NewReader(backup.Bytes())), "isn't the master")
+		c.wantError(restore(t, c.nodes["b"], bytes.NewReader(backup.Bytes())), "isn't the master")
 		for _, bad := range [][]byte{
 			nil,
 			backup.Bytes()[:backup.Len()/2],
 			bytes.Replace(backup.Bytes(), []byte("secret of 1"), []byte("secret of 9"), 1),
 			bytes.Replace(backup.Bytes(), []byte("filefile"), []byte("pilefile"), 1),
 		} {
-			c.wantError(a.Restore(t.Context(), bytes.NewReader(bad)), "can't read the backup")
+			c.wantError(restore(t, a, bytes.NewReader(bad)), "can't read the backup")
 		}
 		c.converge(three, "1", "2")
 
-		check.Must(c.t, a.Restore(t.Context(), bytes.NewReader(backup.Bytes())))
+		check.Must(c.t, restore(t, a, bytes.NewReader(backup.Bytes())))
 		if _, next := c.master(); lease.Err() == nil || next.Term() <= lease.Term() {
 			t.Error("the restore hasn't ended the term")
 		}
@@ -350,7 +351,7 @@ func TestBackup_RestoresAndFounds(t *testing.T) {
 			c.kill(name)
 			c.wipe(name)
 		}
-		check.Must(c.t, c.start("b").Restore(t.Context(), &backup))
+		check.Must(c.t, restore(t, c.start("b"), &backup))
 		_, founded := c.master()
 		c.checkFile(founded, "file")
 		c.start("a")
@@ -376,4 +377,10 @@ func TestSecrets_StayInPrivateFiles(t *testing.T) {
 			}
 		}
 	})
+}
+
+// restore calls Replica.Restore with the default access.
+func restore(t *testing.T, n *node, backup io.Reader) error {
+	_, err := n.Restore(t.Context(), backup, ledger.AccessOfBoth)
+	return err
 }

@@ -8,7 +8,7 @@ var Table = &ledger.Declaration{
 	Holds:        "the settings that follow the master, and the shipped ruleset",
 	Storage:      ledger.OwnFiles,
 	OnWorkers:    true,
-	OnRestore:    ledger.GoBack,
+	OnRestore:    ledger.GoBackWithout(withholdRevoked),
 	IfLost:       "Newer settings are undone on the nodes that follow the master. A shorter retention waits a day.",
 	IfUnreadable: "it is held back, and the last good settings stay",
 }
