@@ -25,7 +25,7 @@ axe_dir=$programs/axe-core-4.14.2
 oidc_dir=$programs/oidc-provider-9.17.0
 opensearch_dir=$programs/opensearch-2.19.1
 seaweedfs_dir=$programs/seaweedfs-4.18
-previous_program=$programs/testudo-4af57c10 # release 0.4; a file, which only ".ci/install previous" builds
+previous_program=$programs/testudo-978163cb # release 0.5; a file, which only ".ci/install previous" builds
 if [[ $PATH != *"$node_dir/bin"* ]]; then
 	PATH=$node_dir/bin:$PATH:$programs/nginx/bin:$programs/prometheus/usr/bin:$programs/kubernetes/bin:$programs/syslog-ng/run:$programs/journal/run
 fi

@@ -11,9 +11,9 @@ import (
 // The releases are listed in docs/upgrading.md. packaging/build reads the line of Release.
 const (
 	// Release is the release that this source belongs to.
-	Release = "0.5"
+	Release = "0.6"
 	// PreviousRelease is the oldest release whose nodes can be in a cluster with this one.
-	PreviousRelease = "0.4"
+	PreviousRelease = "0.5"
 	// Outdated describes all releases before PreviousRelease, in messages.
 	Outdated = "a Testudo release before " + PreviousRelease
 )
@@ -41,7 +41,7 @@ func Read() Info {
 	return from(build)
 }
 
-// Version returns Read().String(), such as "0.5+3f9a51c02b11.modified".
+// Version returns Read().String(), such as "0.6+3f9a51c02b11.modified".
 func Version() string { return Read().String() }
 
 func from(build *debug.BuildInfo) Info {

@@ -16,7 +16,7 @@ import (
 )
 
 // released is the commit from which TestUpgrade starts.
-const released = "4af57c10"
+const released = "978163cb"
 
 var debFlag = flag.String("deb", "", "the absolute path of the amd64 package to test; default: build it")
 

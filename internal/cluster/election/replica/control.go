@@ -100,7 +100,7 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	var response controlResponse
 	var err error
 	switch {
-	case request.Node.outdated && request.Op != opReport:
+	case request.Node.isOutdated() && request.Op != opReport:
 		err = errOutdated
 	case request.Op == opExport:
 		response, err = r.exportTables(ctx)
@@ -111,7 +111,7 @@ func (r *Replica) answerControl(ctx context.Context, request *controlRequest, _ 
 	if err != nil {
 		response.Error = err.Error()
 		response.NotLeader = errors.Is(err, ledger.ErrDeposed)
-		response.Pending = request.Op == opMember && !request.Node.outdated
+		response.Pending = request.Op == opMember && !request.Node.isOutdated()
 		response.Removed = errors.Is(err, errRemoved)
 	}
 	return response

@@ -159,7 +159,7 @@ func (r *Replica) react(ctx context.Context, id identity, leads bool, a answers)
 		return "" // the other nodes haven't noticed yet that this node has restarted
 	}
 	master, hasAnswered := a.reports[leader]
-	if err := a.checkReleases(); err != nil && (master.outdated || !hasAnswered) {
+	if err := a.checkReleases(); err != nil && (master.isOutdated() || !hasAnswered) {
 		return err.Error()
 	}
 	if leader != "" {

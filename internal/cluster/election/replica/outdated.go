@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -19,40 +18,16 @@ const outdatedProblem = "runs " + buildinfo.Outdated + "; upgrade it to " + buil
 // errOutdated is the answer to an outdated node's request, and the error of a request to such a node.
 var errOutdated = errors.New("the node " + outdatedProblem)
 
-// seatDefinition is the field report.Seat in gob's definition of the type. Testudo 0.4 names no
-// release, but is the first with this field. gob omits empty values, so only the definition shows it.
-const seatDefinition = "\x01\x04Seat\x01\x0c\x00"
-
-// streamHead keeps the first bytes of a gob stream, which define the types of its messages.
-type streamHead []byte
-
-// Write implements io.Writer.
-func (h *streamHead) Write(p []byte) (int, error) {
-	const size = 2048
-	*h = append(*h, p[:min(len(p), size-len(*h))]...)
-	return len(p), nil
-}
-
-// markOutdated sets report.outdated in a message that has come from the stream.
-func (h *streamHead) markOutdated(message any) {
-	var sender *report
-	switch m := message.(type) {
-	case *controlRequest:
-		sender = &m.Node
-	case *controlResponse:
-		sender = &m.Node
-	default:
-		return
-	}
-	sender.outdated = sender.Release == "" && !bytes.Contains(*h, []byte(seatDefinition))
-}
+// isOutdated reports whether the sender is older than buildinfo.PreviousRelease. Testudo 0.5 is the
+// first that names its release. An operator's request has no report, and so no address.
+func (r report) isOutdated() bool { return r.Release == "" && r.Address != "" }
 
 // noteRelease remembers whether the member that has sent a report is outdated, because raft's
 // messages don't show it.
 func (r *Replica) noteRelease(peer report) {
 	name := nameOf(peer.ID)
 	_, isMember := findServer(membersOf(r.current()), withName(name))
-	isOutdated := isMember && peer.outdated
+	isOutdated := isMember && peer.isOutdated()
 	r.mu.Lock()
 	isNew := isOutdated && !r.outdated[name]
 	if isOutdated {
@@ -77,7 +52,7 @@ func (r *Replica) isOutdated(id raft.ServerID) bool {
 func (a answers) checkReleases() error {
 	first := ""
 	for _, peer := range a.reports {
-		if name := nameOf(peer.ID); peer.outdated && (first == "" || name < first) {
+		if name := nameOf(peer.ID); peer.isOutdated() && (first == "" || name < first) {
 			first = name
 		}
 	}

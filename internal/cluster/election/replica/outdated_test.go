@@ -12,35 +12,13 @@ import (
 	"testudo/internal/testkit/check"
 )
 
-// report03 and report04 have the fields of report by which Testudo 0.3 and 0.4 differ.
-type (
-	report03 struct {
-		ID              raft.ServerID
-		Address, Leader string
-		Lineage         lineage
-		State           State
-	}
-	report04 struct {
-		ID, Seat raft.ServerID
-		Address  string
-		Lineage  lineage
-		State    State
-	}
-)
-
-// message is a controlRequest or controlResponse of another release.
-type message[Report any] struct {
-	Cluster, Op string
-	Node        Report
-}
-
 // impersonate answers the control requests for a stopped node with self, until the result is called.
-func impersonate[Report any](c *cluster, name string, self Report) (stop func()) {
+func impersonate(c *cluster, name string, self report) (stop func()) {
 	ctx, cancel := context.WithCancel(c.t.Context())
 	listener, done := c.nodes[name].Listen(ProtocolControl), make(chan struct{})
 	go func() {
 		defer close(done)
-		serve(ctx, listener, func(context.Context, *message[Report], io.Reader) message[Report] { return message[Report]{Node: self} })
+		serve(ctx, listener, func(context.Context, *controlRequest, io.Reader) controlResponse { return controlResponse{Node: self} })
 	}()
 	return func() {
 		cancel()
@@ -48,7 +26,7 @@ func impersonate[Report any](c *cluster, name string, self Report) (stop func())
 	}
 }
 
-const wantUpgrade = "runs a Testudo release before 0.4; upgrade it to 0.4 first"
+const wantUpgrade = "runs a Testudo release before 0.5; upgrade it to 0.5 first"
 
 func TestOutdatedMember_IsRefusedUntilItIsUpgraded(t *testing.T) {
 	formed(t, three, func(t *testing.T, c *cluster) {
@@ -59,7 +37,7 @@ func TestOutdatedMember_IsRefusedUntilItIsUpgraded(t *testing.T) {
 			return member.Problem
 		}
 		c.kill("c")
-		old := report03{ID: id.serverID(), Address: "c", Lineage: id.Lineage, State: StateStandby}
+		old := report{ID: id.serverID(), Address: "c", Lineage: id.Lineage, State: StateStandby}
 		stop := impersonate(c, "c", old)
 		c.eventually("the master names the release", 5*time.Second, func() bool { return problem() == "it "+wantUpgrade })
 		a.log.Want(t, "with c, which "+wantUpgrade)
@@ -68,7 +46,7 @@ func TestOutdatedMember_IsRefusedUntilItIsUpgraded(t *testing.T) {
 		defer control.close()
 		defer votes.close()
 		var joined controlResponse
-		check.Must(t, control.call(t.Context(), "a", &message[report03]{Cluster: "test", Op: opJoin, Node: old}, &joined, nil))
+		check.Must(t, control.call(t.Context(), "a", &controlRequest{Cluster: "test", Op: opJoin, Node: old}, &joined, nil))
 		var voted raftResponse
 		own, _ := a.current()
 		vote := &raft.RequestVoteRequest{ID: []byte(old.ID), Term: 1000}
@@ -78,8 +56,10 @@ func TestOutdatedMember_IsRefusedUntilItIsUpgraded(t *testing.T) {
 		}
 		stop()
 
-		stop = impersonate(c, "c", report04{ID: old.ID, Address: "c", Lineage: id.Lineage, State: StateStandby})
-		c.eventually("the master accepts 0.4", 5*time.Second, func() bool { return !a.isOutdated(old.ID) && problem() == "" })
+		upgraded := old
+		upgraded.Release = "0.5"
+		stop = impersonate(c, "c", upgraded)
+		c.eventually("the master accepts 0.5", 5*time.Second, func() bool { return !a.isOutdated(old.ID) && problem() == "" })
 		stop()
 
 		c.start("c")
@@ -93,7 +73,7 @@ func TestOutdatedMaster_IsNotFollowed(t *testing.T) {
 		id, _ := c.nodes["a"].current()
 		b := c.nodes["b"]
 		c.kill("a")
-		old := report03{ID: id.serverID(), Address: "a", Leader: "a", Lineage: id.Lineage, State: StateMaster}
+		old := report{ID: id.serverID(), Address: "a", Leader: "a", Lineage: id.Lineage, State: StateMaster}
 		stop := impersonate(c, "a", old)
 		c.eventually("the standby names the release", 10*time.Second, func() bool { return b.Status().Problem == "node a "+wantUpgrade })
 		c.wantError(b.Promote(t.Context()), "the cluster has a master at a")

@@ -21,8 +21,7 @@ type report struct {
 	State    State
 	Problem  string
 
-	Release  string // the node's Testudo release, from 0.5 on
-	outdated bool   // set by the receiver; see streamHead.markOutdated
+	Release string // the node's Testudo release, from 0.5 on
 
 	Process   string
 	Suspended bool   // see standing
@@ -40,7 +39,7 @@ type report struct {
 	Missing                      int // number of contents that the node lacks
 	LastContact, Now             time.Time
 
-	// Only fullReport sets these fields. Testudo 0.4 doesn't send them.
+	// Only fullReport sets these fields.
 	Reach   reach
 	Ailment Ailment
 }
@@ -246,7 +245,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 			if peer.Lineage.exists() && peer.Lineage.Origin != id.Lineage.Origin {
 				m.Problem = "it belongs to a cluster that was founded separately"
 			}
-			if peer.outdated {
+			if peer.isOutdated() {
 				m.Problem = "it " + outdatedProblem
 			}
 		}
@@ -255,7 +254,7 @@ func describeMembers(id identity, in *instance, self report, a answers) []Member
 		}
 		if l != nil && s.ID != self.ID { // the leader has fresher figures from its own requests
 			f := in.transport.follower(s.ID, l.term)
-			hasOwnFault := answered && (peer.Problem != "" || peer.outdated || peer.Ailment.Name != "")
+			hasOwnFault := answered && (peer.Problem != "" || peer.isOutdated() || peer.Ailment.Name != "")
 			m.Reachable = in.transport.isReachable(s.ID, l.term) || hasOwnFault
 			if !f.contact.IsZero() {
 				m.LastContact, m.LastIndex = f.contact, max(f.match, m.LastIndex)

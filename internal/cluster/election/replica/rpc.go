@@ -33,7 +33,6 @@ const (
 type stream struct {
 	conn    net.Conn
 	limit   io.LimitedReader
-	head    streamHead
 	reader  *bufio.Reader
 	encoder *gob.Encoder
 	decoder *gob.Decoder
@@ -41,18 +40,14 @@ type stream struct {
 
 func newStream(conn net.Conn) *stream {
 	s := &stream{conn: conn, limit: io.LimitedReader{R: conn}, encoder: gob.NewEncoder(conn)}
-	s.reader = bufio.NewReader(io.TeeReader(&s.limit, &s.head))
+	s.reader = bufio.NewReader(&s.limit)
 	s.decoder = gob.NewDecoder(s.reader)
 	return s
 }
 
 func (s *stream) receive(message any) error {
 	s.limit.N = maxMessage
-	if err := s.decoder.Decode(message); err != nil {
-		return err
-	}
-	s.head.markOutdated(message)
-	return nil
+	return s.decoder.Decode(message)
 }
 
 // Read reads the bytes that follow a request. The caller must know how many there are.

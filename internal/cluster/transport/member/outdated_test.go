@@ -13,31 +13,31 @@ import (
 
 // The introductions of earlier releases, shortened.
 const (
-	introduction03 = `{"features": ["push", "digest", "fingerprint", "keys", "conditions"]}`
 	introduction04 = `{"features": ["push", "digest", "fingerprint", "keys", "conditions", "farewell"]}`
+	introduction05 = `{"features": ["push", "digest", "fingerprint", "keys", "conditions", "farewell"], "release": "0.5"}`
 )
 
 func TestMaster_RefusesAnOutdatedWorker(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		w := newWorld(t, nil)
 		old := w.join("w1")
-		old.Send(2, "testudo", introduction03)
+		old.Send(2, "testudo", introduction04)
 		old.WantClosed()
 		synctest.Wait()
-		w.lines.Want(t, "Refused the worker, because it runs a Testudo release before 0.4; upgrade it to 0.4 first.")
+		w.lines.Want(t, "Refused the worker, because it runs a Testudo release before 0.5; upgrade it to 0.5 first.")
 		if strings.Contains(w.lines.String(), "Unhandled") {
 			t.Errorf("the log has a second error:\n%s", w.lines)
 		}
 		r, _ := w.Refused("w1")
-		if cause, _, _ := SplitRefusal(r.Numbered); w.names() != "" || !strings.HasSuffix(cause, "upgrade it to 0.4 first") {
+		if cause, _, _ := SplitRefusal(r.Numbered); w.names() != "" || !strings.HasSuffix(cause, "upgrade it to 0.5 first") {
 			t.Errorf("members %q, refusal %+v", w.names(), r)
 		}
 
 		time.Sleep(outdatedTime - time.Second)
-		w.dial("10.0.0.2").Refused("hello", "w1 wazuh worker 4.7.5", "upgrade it to 0.4 first")
+		w.dial("10.0.0.2").Refused("hello", "w1 wazuh worker 4.7.5", "upgrade it to 0.5 first")
 
 		time.Sleep(time.Second)
-		if got := w.join("w1").OK("testudo", introduction04); !strings.Contains(got, `"release":"0.`) {
+		if got := w.join("w1").OK("testudo", introduction05); !strings.Contains(got, `"release":"0.`) {
 			t.Errorf("the master introduces itself with %s", got)
 		}
 		if list := w.Members(); len(list) != 1 || !list[0].Testudo || len(w.Refusals()) != 0 {
@@ -63,15 +63,15 @@ func TestWorker_RefusesAnOutdatedMaster(t *testing.T) {
 			return master
 		}
 
-		answer(introduction03).WantClosed()
-		wantProblem(t, worker, "the master runs a Testudo release before 0.4, so upgrade it to 0.4 first", "docs/upgrading.md")
+		answer(introduction04).WantClosed()
+		wantProblem(t, worker, "the master runs a Testudo release before 0.5, so upgrade it to 0.5 first", "docs/upgrading.md")
 		if strings.Contains(worker.lines.String(), "Successfully connected") {
 			t.Errorf("the worker calls itself connected:\n%s", worker.lines)
 		}
 
-		defer answer(introduction04).Close()
+		defer answer(introduction05).Close()
 		if worker.Connected().IsZero() {
-			t.Errorf("the worker refuses 0.4: %+v", worker.Problem())
+			t.Errorf("the worker refuses 0.5: %+v", worker.Problem())
 		}
 	})
 }

@@ -53,9 +53,9 @@ type Capabilities struct {
 // one. The session has then ended.
 var ErrOutdatedPeer = errors.New("the peer runs " + buildinfo.Outdated)
 
-// isOutdated reports whether the peer is older than buildinfo.PreviousRelease. Testudo 0.4 names
-// no release, but is the first that offers FeatureFarewell, whatever its settings.
-func (c *Capabilities) isOutdated() bool { return c.Release == "" && !c.has(FeatureFarewell) }
+// isOutdated reports whether the peer is older than buildinfo.PreviousRelease. Testudo 0.5 is the
+// first that names its release.
+func (c *Capabilities) isOutdated() bool { return c.Release == "" }
 
 func (c *Capabilities) has(feature string) bool { return slices.Contains(c.Features, feature) }
 

@@ -15,8 +15,7 @@ func TestIntroduce(t *testing.T) {
 		testudo            bool
 	}{
 		{"one of ours", "ok", `{"release": "0.5", "features": ["push", "digest"]}`, true},
-		{"a newer one of ours", "ok", `{"release": "0.5", "features": ["push", "other"], "cipher": {"x": 1}}`, true},
-		{"Testudo 0.4", "ok", `{"features": ["push", "farewell"]}`, true},
+		{"a newer one of ours", "ok", `{"release": "0.10", "features": ["push", "other"], "cipher": {"x": 1}}`, true},
 		{"a 4.7.5 node", "err", "unknown command 'b'testudo''", false},
 		{"nonsense", "ok", "yes", false},
 		{"far too much", "ok", `{"release": "0.5", "features": ["` + strings.Repeat("x", 5000) + `"]}`, false},
