@@ -67,6 +67,8 @@ type Event struct {
 
 	Windows WindowsValues // nil unless the event is from the Windows event channel
 
+	Ancestry Ancestry // of the process that auditd or Sysmon for Linux reports; set for the Sigma rules
+
 	trailer string // see AddTrailer
 
 	locator  Locator // see UseLocator

@@ -7,7 +7,6 @@ import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
 	"testudo/internal/analysis/rules/rule"
-	"testudo/internal/analysis/rules/sigma"
 )
 
 // This file lets an event pause within a search, while other events are counted and snapshots are
@@ -19,7 +18,7 @@ import (
 // of a worker must take turns: one may run while each other is idle, or is within meter.Pause and
 // has called Suspend. The running event and the paused ones must have different senders.
 func (w *Worker) Fork(meter *match.Meter) *Worker {
-	fork := &Worker{engine: w.engine, accumulator: w.accumulator, memory: w.memory, meter: meter, changes: new(changes)}
+	fork := &Worker{engine: w.engine, accumulator: w.accumulator, memory: w.memory, processes: w.processes, meter: meter, changes: new(changes)}
 	fork.timing.backlogs = w.timing.backlogs
 	fork.timing.clock.Zones = w.timing.clock.Zones
 	fork.Update()
@@ -36,10 +35,7 @@ func (w *Worker) Analyse(e *event.Event, isDecoded bool) (v event.Verdict, findi
 		w.decode(e)
 		v.Dropped = w.drops(e)
 	}
-	var matches []sigma.Match
-	if w.matcher != nil {
-		matches = w.matcher.Match(e)
-	}
+	matches := w.matchSigma(e)
 	if !v.Dropped {
 		v = w.evaluate(e)
 	}

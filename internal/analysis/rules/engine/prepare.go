@@ -3,6 +3,7 @@ package engine
 import (
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/ancestry"
 	"testudo/internal/analysis/rules/rule"
 	"testudo/internal/analysis/rules/sigma"
 )
@@ -17,6 +18,10 @@ type Prepared struct {
 	isDecided     bool // no rule on the way asked about earlier events, so fired is final
 	fired, parent *rule.Rule
 	matches       []sigma.Match
+
+	process       ancestry.Record // valid if hasProcess
+	hasProcess    bool
+	needsAncestry bool // a Sigma rule asked for the process's ancestors, so matches isn't final
 }
 
 // Preparer returns a stateless worker that supports only [Worker.Prepare]. It reports its
@@ -52,8 +57,11 @@ func (w *Worker) Prepare(e *event.Event, p *Prepared) {
 		}
 	}
 	p.found, w.found, p.scanned = w.found, p.found, w.scanned
+	p.hasProcess = false
 	if w.matcher != nil && !accumulates(e) {
+		p.hasProcess = w.matcher.ReportedProcess(e, &p.process)
 		p.matches = append(p.matches, w.matcher.Match(e)...)
+		p.needsAncestry = w.matcher.NeededAncestry()
 	}
 }
 
@@ -74,10 +82,7 @@ func (w *Worker) Finish(e *event.Event, p *Prepared) (v event.Verdict, findings 
 	p.found, w.found = w.found, p.found
 	w.scanned = p.scanned
 	w.accumulate(e)
-	matches := p.matches
-	if w.matcher != nil && accumulates(e) {
-		matches = w.matcher.Match(e)
-	}
+	matches := w.finishSigma(e, p)
 	switch {
 	case w.drops(e):
 		v.Dropped = true
@@ -87,6 +92,21 @@ func (w *Worker) Finish(e *event.Event, p *Prepared) (v event.Verdict, findings 
 		v = w.evaluate(e)
 	}
 	return v, w.findingsOf(e, matches)
+}
+
+// finishSigma is like matchSigma, but takes the matches from p unless they depend on earlier events.
+func (w *Worker) finishSigma(e *event.Event, p *Prepared) []sigma.Match {
+	if accumulates(e) {
+		return w.matchSigma(e)
+	}
+	if !p.hasProcess {
+		return p.matches
+	}
+	e.Ancestry = w.processes.Add(e, &p.process)
+	if p.needsAncestry {
+		return w.matcher.Match(e)
+	}
+	return p.matches
 }
 
 // evaluateDecided is like evaluate, but takes the result of the walk from p.

@@ -46,10 +46,18 @@ type Finding struct {
 // Sigma applies the Sigma rules to an event that Process or Evaluate has just got. The result is
 // valid until the next event.
 func (w *Worker) Sigma(e *event.Event) []Finding {
+	return w.findingsOf(e, w.matchSigma(e))
+}
+
+// matchSigma tracks the process that an event reports, and returns the event's matches.
+func (w *Worker) matchSigma(e *event.Event) []sigma.Match {
 	if w.matcher == nil {
 		return nil
 	}
-	return w.findingsOf(e, w.matcher.Match(e))
+	if w.matcher.ReportedProcess(e, &w.process) {
+		e.Ancestry = w.processes.Add(e, &w.process)
+	}
+	return w.matcher.Match(e)
 }
 
 // findingsOf returns the findings of an event's matches, and of the correlations that they complete.

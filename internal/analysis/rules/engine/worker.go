@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/pattern/match"
+	"testudo/internal/analysis/rules/ancestry"
 	"testudo/internal/analysis/rules/decoder"
 	"testudo/internal/analysis/rules/frequency"
 	"testudo/internal/analysis/rules/logtime"
@@ -20,6 +21,7 @@ type Worker struct {
 	decoders    *decoder.Worker
 	accumulator *decoder.Accumulator
 	memory      *frequency.Memory // recent events of the worker's agents; nil in a Preparer
+	processes   *ancestry.Table   // recent Linux processes of the worker's senders; nil in a Preparer
 	forCluster  bool              // set in a Correlator's worker, which stores the events of all agents
 	matcher     *sigma.Matcher    // nil without Sigma rules
 	changes     *changes          // nil unless the worker is a part of a Memory
@@ -48,6 +50,7 @@ type Worker struct {
 	timing   timing
 	progress progress
 	findings []Finding
+	process  ancestry.Record
 	scratch  []byte // buffer for a lower-cased value, or a description
 
 	candidates bitmap // child rules still to try: a stack with one bitmap per tree level
@@ -61,11 +64,15 @@ type Worker struct {
 // maxAccumulated is the number of ids that a worker's accumulator remembers.
 const maxAccumulated = 4096
 
+// maxProcessBytes bounds a worker's table of Linux processes. It holds about 40,000.
+const maxProcessBytes = 8 << 20
+
 // Worker returns a new worker. A worker is not safe for concurrent use.
 func (e *Engine) Worker() *Worker { return e.newWorker(e.memories.add(workerLateness)) }
 
 func (e *Engine) newWorker(m *frequency.Memory) *Worker {
 	w := &Worker{engine: e, accumulator: decoder.NewAccumulator(maxAccumulated), memory: m}
+	w.processes = ancestry.New(maxProcessBytes)
 	w.timing.backlogs = new(logtime.Backlogs)
 	w.timing.clock.Zones = e.options.Zones
 	w.Update()

@@ -25,10 +25,14 @@ type auditBuffers struct {
 // later ones they search only the record, so that the time doesn't grow with the square.
 const maxSearchedRecords = 32
 
+func isAudit(log string) bool {
+	return strings.HasPrefix(log, "type=") || strings.HasPrefix(log, "node=")
+}
+
 // readAudit offers each record of an audit event, then the whole event, then its implied processes and files.
 func (m *Matcher) readAudit() {
 	log := m.event.Log
-	if !strings.HasPrefix(log, "type=") && !strings.HasPrefix(log, "node=") {
+	if !isAudit(log) {
 		return
 	}
 	m.audit.records = appendAuditRecords(m.audit.records[:0], log)
@@ -58,6 +62,7 @@ type systemCall struct {
 	comm               string // the name of the program's link or script
 	arch, number, name string // only enriched logs have the name
 	loginUser          string // likewise
+	parentID, session  string
 	a1, a2             string
 	hasFailed          bool
 }
@@ -74,11 +79,7 @@ func (m *Matcher) readAuditEvent() {
 				call.take(f)
 			}
 		case "EXECVE":
-			for _, f := range m.audit.parse(r) {
-				if isArgument(f.name) {
-					call.arguments = append(call.arguments, f.value)
-				}
-			}
+			call.arguments = m.audit.appendArguments(call.arguments, r)
 		case "PATH":
 			if r.hasNameType("CREATE") {
 				m.add("TargetFilename", call.resolve(r.value("name")))
@@ -99,7 +100,9 @@ func (m *Matcher) readAuditEvent() {
 	m.add("User", call.user)
 	m.addDetail("audit.user", call.user)
 	m.addDetail("audit.login_user", call.loginUser)
+	m.addKnown("Group", call.group)
 	m.addKnown("Program", programName(call.image))
+	m.addAncestry()
 	m.put(keywordsField, m.event.Line())
 	m.offer(auditEventFormat)
 	if hasRun {
@@ -125,6 +128,12 @@ func (c *systemCall) take(f auditField) {
 		c.a2 = f.value
 	case "pid":
 		c.id = f.value
+	case "ppid":
+		c.parentID = f.value
+	case "ses":
+		c.session = f.value
+	case "gid", "GID":
+		c.group = f.value
 	case "auid":
 		c.logonID = f.value
 	case "AUID":
@@ -260,6 +269,16 @@ func (b *auditBuffers) parse(r auditRecord) []auditField {
 	}
 	b.fields = fields
 	return fields
+}
+
+// appendArguments appends the arguments in a record of the type EXECVE.
+func (b *auditBuffers) appendArguments(arguments []string, r auditRecord) []string {
+	for _, f := range b.parse(r) {
+		if isArgument(f.name) {
+			arguments = append(arguments, f.value)
+		}
+	}
+	return arguments
 }
 
 // isAuditSeparator has the bytes between fields. 0x1d precedes the enriched ones, and single

@@ -16,6 +16,9 @@
 // splits a shell's text, and programs.go knows the arguments of common programs. Nothing is expanded
 // or run, so a command counts whether or not the shell reaches it.
 //
+// Matching keeps no state, and auditd names a process's parent only by its pid. So the engine passes each
+// reported process to package ancestry, and stores the result in the event before it matches the rules.
+//
 // A rule matches an event at most once, however many of its records fit. A filter that drops the match
 // of a process also drops the matches of the processes that it implies.
 //

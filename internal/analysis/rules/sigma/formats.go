@@ -2,6 +2,7 @@ package sigma
 
 import (
 	"html"
+	"iter"
 	"path"
 	"slices"
 	"strings"
@@ -32,6 +33,8 @@ var formatNames = [formatCount]string{"windows", "json", "log", "sysmon-linux", 
 // read offers the records of the current event to the sources, both with and without its envelope.
 func (m *Matcher) read() {
 	e := m.event
+	m.ancestry = e.Ancestry
+	m.neededAncestry = false
 	m.readEvent()
 	if e.Envelope == nil || e.Envelope.Other == nil {
 		return
@@ -71,7 +74,7 @@ func (m *Matcher) readEvent() {
 	if m.wants(logFormat) {
 		m.readLog()
 	}
-	if strings.HasPrefix(e.Log, "<Event>") && m.wants(sysmonFormat) {
+	if isSysmon(e.Log) && m.wants(sysmonFormat) {
 		m.readSysmon()
 	}
 	m.readAudit()
@@ -79,16 +82,16 @@ func (m *Matcher) readEvent() {
 }
 
 func (m *Matcher) readWindows(values []event.DynamicField) {
-	isSysmon := false
+	isFromSysmon := false
 	m.joinedValues = m.joinedValues[:0]
 	for _, v := range values {
 		if v.Name == "Channel" && len(m.values[channelField]) == 0 {
 			m.put(channelField, v.Value)
-			isSysmon = strings.Contains(v.Value, "-Sysmon/")
+			isFromSysmon = strings.Contains(v.Value, "-Sysmon/")
 		} else {
 			m.add(v.Name, v.Value)
 		}
-		if !m.set.hasKeywords || isSysmon && v.Name == "Message" { // Sysmon's message only repeats the values
+		if !m.set.hasKeywords || isFromSysmon && v.Name == "Message" { // Sysmon's message only repeats the values
 			continue
 		}
 		m.joinedValues = append(m.joinedValues, v.Value...)
@@ -319,22 +322,35 @@ func (m *Matcher) readURL(url string) {
 	m.add("http.extension", strings.TrimPrefix(path.Ext(stem), "."))
 }
 
-// readSysmon reads the XML that Sysmon for Linux writes to syslog.
+func isSysmon(log string) bool { return strings.HasPrefix(log, "<Event>") }
+
+// sysmonValues returns the names and values in the XML that Sysmon for Linux writes to syslog.
+func sysmonValues(log string) iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		for tag := range strings.SplitSeq(log, "<") {
+			name, value, _ := strings.Cut(tag, ">")
+			if quoted, isData := strings.CutPrefix(name, `Data Name="`); isData {
+				name, _, _ = strings.Cut(quoted, `"`)
+			} else if strings.ContainsAny(name, " /") {
+				continue
+			}
+			if !yield(name, html.UnescapeString(value)) {
+				return
+			}
+		}
+	}
+}
+
+// readSysmon offers an event of Sysmon for Linux, and the processes and files that it implies.
 func (m *Matcher) readSysmon() {
 	var p process
-	for tag := range strings.SplitSeq(m.event.Log, "<") {
-		name, value, _ := strings.Cut(tag, ">")
-		if quoted, isData := strings.CutPrefix(name, `Data Name="`); isData {
-			name, _, _ = strings.Cut(quoted, `"`)
-		} else if strings.ContainsAny(name, " /") {
-			continue
-		}
-		value = html.UnescapeString(value)
+	for name, value := range sysmonValues(m.event.Log) {
 		m.add(name, value)
 		m.put(keywordsField, value)
 		p.takeSysmon(name, value)
 	}
 	m.addKnown("Program", programName(p.image))
+	m.addAncestry()
 	m.offer(sysmonFormat)
 	m.followReported(&p)
 }

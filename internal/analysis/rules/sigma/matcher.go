@@ -46,6 +46,9 @@ type Matcher struct {
 	joinedValues []byte               // joined values of a Windows event, for keywords
 	gaveUp       bool                 // a pattern has reached its limit
 
+	ancestry       event.Ancestry // of the event, with or without its envelope
+	neededAncestry bool           // a rule has read it
+
 	isWanted func(name string) bool // chooses the values of a Windows event; nil for all
 
 	inquiry *inquiry // nil outside of Explain
@@ -258,14 +261,22 @@ func (m *Matcher) hasAny(field int32, values []*value) bool {
 // texts returns the values that the current record has for a field.
 func (m *Matcher) texts(field int32) []text {
 	if m.source == nil || m.source.names[field] == nil {
-		return m.values[field]
+		return m.valuesOf(field)
 	}
 	for _, name := range m.source.names[field] {
-		if len(m.values[name]) > 0 {
-			return m.values[name]
+		if values := m.valuesOf(name); len(values) > 0 {
+			return values
 		}
 	}
 	return nil
+}
+
+// valuesOf returns the current record's values under one of its own names.
+func (m *Matcher) valuesOf(name int32) []text {
+	if name == m.set.ancestryField {
+		m.neededAncestry = true
+	}
+	return m.values[name]
 }
 
 // fields returns those of the fields that the current record has.

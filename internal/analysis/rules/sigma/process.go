@@ -13,7 +13,7 @@ type process struct {
 	arguments []string // the first is the name by which it was called
 	line      string   // the arguments, joined
 
-	id, user, logonID, directory        string
+	id, user, group, logonID, directory string
 	parentImage, parentLine, parentUser string
 
 	redirections []redirection
@@ -111,6 +111,7 @@ func (m *Matcher) follow(p *process) string {
 	c := p.child()
 	if l.changesUser || program == "su" {
 		c.user = ""
+		c.group = ""
 	}
 	if text := shellTextOf(program, arguments); text != "" {
 		c.id = ""
@@ -226,11 +227,13 @@ func (m *Matcher) addProcess(p *process, program string) {
 	m.addKnown("CommandLine", p.line)
 	m.addKnown("ProcessId", p.id)
 	m.addKnown("User", p.user)
+	m.addKnown("Group", p.group)
 	m.addKnown("LogonId", p.logonID)
 	m.addKnown("CurrentDirectory", p.directory)
 	m.addKnown("ParentImage", p.parentImage)
 	m.addKnown("ParentCommandLine", p.parentLine)
 	m.addKnown("ParentUser", p.parentUser)
+	m.addAncestry()
 }
 
 // addKnown adds a value unless it is empty.

@@ -24,6 +24,9 @@ const (
 	firstName
 )
 
+// noField is the number of a field that no rule uses.
+const noField int32 = -1
+
 var reservedNames = [firstName]string{"", "_location", "_hostname", "_host", "_agent", "_program", "_decoder", "_type", "_channel"}
 
 // names numbers the fields of all rules, and the names under which sources look for them.

@@ -28,6 +28,8 @@ type Set struct {
 	hasKeywords         bool // some rule searches whole events
 	hasAnchoredKeywords bool // some keyword may care where a value begins or ends
 
+	ancestryField int32 // the number of ancestryName, or noField
+
 	names   names
 	sources [formatCount][]*source // without the sources that no rule uses
 	steps   []step
@@ -97,7 +99,7 @@ type loader struct {
 // rules have the same UUID, the one in the earlier file counts.
 func Load(files []File, lists Lists) *Set {
 	l := &loader{
-		Set: &Set{names: newNames()}, lists: lists, budget: maxSetBytes, refunds: 8 * maxSetBytes,
+		Set: &Set{names: newNames(), ancestryField: noField}, lists: lists, budget: maxSetBytes, refunds: 8 * maxSetBytes,
 		groups: map[Logsource]*group{}, known: map[string][]*Rule{}, byID: map[int][]*Rule{},
 	}
 	if len(files) == 0 {
@@ -118,6 +120,9 @@ func Load(files []File, lists Lists) *Set {
 	l.addCorrelations(correlations)
 	l.Size = maxSetBytes - l.budget
 	l.bindSources()
+	if number, isUsed := l.names.numbers[nameKey(ancestryName)]; isUsed {
+		l.ancestryField = number
+	}
 	l.indexAll()
 	slices.SortStableFunc(l.LeftOut, func(a, b *Omission) int { return cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line) })
 	return l.Set
