@@ -53,7 +53,25 @@ var standIns = []struct{ tactic, technique, command string }{
 	{"execution", "T1140", "sh -c 'echo dHJ1ZQo= | base64 -d | sh'"},
 	{"defence evasion", "T1070.002", "sudo truncate --size 0 /var/log/wtmp"},
 	{"discovery by a service", "T1033", "sudo systemd-run --wait --uid www-data whoami"},
+
+	// Root in / looks like a package's script, but has other ancestors.
+	{"a root service in the root directory", "T1003.008", "sudo systemd-run --wait sh " + readShadow},
+	{"a login shell in the root directory", "T1003.008", "echo 'cd /; . " + readShadow + "' | sudo -i"},
+	{"a shell that has run apt", "T1003.008", "echo 'cd /; apt-get check; . " + readShadow + "' | sudo bash"},
+	{"a program named dpkg", "T1003.008", "install /bin/dash /tmp/dpkg; cd /; sudo /tmp/dpkg " + readShadow},
 }
+
+// readShadow is a script, so that the command which starts it doesn't show what it does.
+const readShadow = "/var/tmp/package/DEBIAN/postinst"
+
+// installOwnPackage installs a package whose script is readShadow.
+const installOwnPackage = `
+	mkdir -p /var/tmp/package/DEBIAN; cd /var/tmp/package
+	printf 'Package: example\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: test\n' >DEBIAN/control
+	printf '#!/bin/sh\ncat /etc/shadow >/dev/null\ntrue\n' >DEBIAN/postinst
+	chmod 755 DEBIAN DEBIAN/postinst
+	dpkg-deb --root-owner-group --build . ../example.deb
+	sudo dpkg --install ../example.deb`
 
 // TestAudit runs auditd with our rules. There is no agent: the node reads the local audit log itself.
 func TestAudit(t *testing.T) {
@@ -71,6 +89,7 @@ func TestAudit(t *testing.T) {
 
 	sh.subtest("ordinary work", alerts.staysQuiet(func(sh shell) { sh.asAdmin(ordinaryWork) }))
 	sh.subtest("upgrade", alerts.staysQuiet(upgradeDebian, upgradeRules...))
+	sh.subtest("a package's script", alerts.staysQuiet(func(sh shell) { sh.asAdmin(installOwnPackage) }, upgradeRules...))
 	sh.subtest("reboot", alerts.staysQuiet(rebootServer))
 	sh.subtest("daily jobs", alerts.staysQuiet(runDailyJobs))
 	sh.subtest("the agent's commands", testAgentIsLeftOut)

@@ -1,5 +1,4 @@
 # Linux: taking passwords, keys and tokens.
-# The selection "update" stands for packages' scripts and system services: auditd or Sysmon reports them as root in /.
 
 title: The file with the password hashes was read
 id: 9abe47a1-a976-4008-8d90-35bd710f00b4
@@ -19,10 +18,12 @@ detection:
   tells_no_hash:
     - {Program: [grep, egrep], CommandLine|re: '^\S+ -\w*[qc]'}
     - {Program: [awk, gawk, mawk], CommandLine|re: '\$2 ?==.*\{ ?print \$1\b[^$]*$'}
-  routine: # the agent's policy scans, and Debian's daily copy
-    {CurrentDirectory: [/var/ossec, /var/backups], User: root}
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (reader or redirected or database) and not (tells_no_hash or routine or update)
+  agent: # its policy scans; auditd never reports the daemon itself, which forks at its start
+    - {User: root, Group: wazuh, LogonId: 4294967295}
+    - {User: root, Ancestry: /var/ossec/bin/wazuh-modulesd}
+  backup: # Debian's daily copy
+    {Program: cp, Ancestry: /etc/cron.daily/passwd}
+  condition: (reader or redirected or database) and not (tells_no_hash or agent or backup)
 advice:
   means: Somebody read the hashes from which the passwords of this host's accounts can be guessed.
   check: Ask whoever uses the account whether they read the file.
@@ -169,8 +170,7 @@ detection:
   request:
     Program: [curl, wget]
     CommandLine|contains: [/iam/security-credentials, /service-accounts/default/token, /metadata/identity/oauth2/token]
-  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
-  condition: request and not system
+  condition: request
 advice:
   means: Somebody fetched the token with which this host acts in your cloud account.
   check: Find out whether one of your scripts does that, and look in the cloud's log for its use from other addresses.

@@ -56,8 +56,7 @@ detection:
     Program: [chpasswd, passwd]
     PipedFrom: [echo, printf]
     ParentCommandLine|re: 'root:|passwd (?:--stdin )?root'
-  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
-  condition: (removed or root) and not system
+  condition: removed or root
 advice:
   means: Somebody may now log in with a password that you don't know, or without any.
   check: Ask the administrators whether they made the change.
@@ -76,8 +75,7 @@ detection:
   operand:
     Program: [gpasswd, adduser]
     CommandLine|re: '^\S+ (?:-a )?\w\S* (?:sudo|wheel|root)$'
-  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
-  condition: (option or operand) and not system
+  condition: option or operand
 advice:
   means: The account can now do everything on this host.
   check: Ask the administrators whether they meant to give it these rights.
@@ -94,8 +92,7 @@ detection:
     Program: insmod
   installed:
     CommandLine|re: '^\S+ (?:/usr)?/lib/modules/(?!.*\.\./)'
-  system: {CurrentDirectory: /, User: root, LogonId: 4294967295} # a service, such as cloud-init
-  condition: load and not (installed or system)
+  condition: load and not installed
 advice:
   means: Code that no package has installed now runs in the kernel, where it can hide files and processes.
   check: Ask the administrators whether they built this driver.

@@ -1,5 +1,4 @@
 # Linux: gaining the rights of root, and leaving containers.
-# The selection "update" stands for packages' scripts and system services: auditd or Sysmon reports them as root in /.
 
 title: A program was made to run with its owner's rights
 id: f5b1feb7-4d55-4d7d-b941-e676d0d4bfea
@@ -16,8 +15,7 @@ detection:
     CommandLine|re: ' (?:-m ?|--mode=)0?[46][0-7]{3} .*(?:/tmp/|/dev/shm/|sh )'
   browser_sandbox:
     CommandLine|re: '^\S+ \S+ \S+/chrome[-_]sandbox$'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (chmod or install) and not (browser_sandbox or update)
+  condition: (chmod or install) and not browser_sandbox
 advice:
   means: Whoever starts this file gets its owner's rights, which is a common back door to root.
   check: Look at the file, and ask the administrators whether a product needs that.
@@ -33,8 +31,7 @@ detection:
   grant:
     Program: setcap
     CommandLine|contains: [cap_setuid, cap_setgid, cap_sys_admin, cap_sys_ptrace, cap_sys_module, cap_dac_, cap_chown, cap_fowner, ' all=', ' =ep ']
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: grant and not update
+  condition: grant
 advice:
   means: Whoever starts this program can become root or read every file.
   check: Ask the administrators whether a product needs that.

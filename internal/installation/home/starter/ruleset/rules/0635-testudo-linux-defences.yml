@@ -1,5 +1,4 @@
 # Linux: turning off defences and logs, and hiding.
-# The selection "update" stands for packages' scripts and system services: auditd or Sysmon reports them as root in /.
 
 title: A command stopped a security or logging service
 id: edddbb3e-6271-437c-b236-834dbee7fda5
@@ -17,8 +16,7 @@ detection:
   killed:
     Program: [kill, pkill, killall]
     CommandLine|re: '^(?!.*(?:HUP|USR| -[01] )).* (?:auditd|r?syslogd?|syslog-ng|wazuh|ossec|falco|osqueryd|sysmon|clamd|fail2ban)'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (systemctl or init_script or killed) and not update
+  condition: systemctl or init_script or killed
 advice:
   means: A service that protects or watches this host was stopped, so what follows may go unseen.
   check: Ask the administrators whether they stopped it.
@@ -50,8 +48,7 @@ detection:
   command:
     Program: auditctl
     CommandLine|re: ' (?:-e ?0|-D)(?: |$)| -[aA] (?:never,task|task,never)'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: command and not update
+  condition: command
 advice:
   means: The host no longer records which programs run.
   check: Ask the administrators whether they were changing the audit rules.
@@ -73,8 +70,7 @@ detection:
   kernel:
     Program: sysctl
     CommandLine|contains: [randomize_va_space=0, ptrace_scope=0]
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (selinux or apparmor or kernel) and not update
+  condition: selinux or apparmor or kernel
 advice:
   means: A protection that limits what a hijacked program can do is off.
   check: Ask the administrators whether they were looking for a fault.
@@ -99,8 +95,17 @@ detection:
   service:
     Program: [systemctl, service]
     CommandLine|re: ' (?:stop|disable|mask) (?:.* )?(?:firewalld|ufw|nftables|iptables)\b| (?:firewalld|ufw|iptables) stop'
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (ufw or iptables or nftables or service) and not update
+  # systemd runs the firewall's own scripts at each boot and shutdown, and they empty its tables.
+  own_script:
+    Ancestry|re: '^(?:/usr)?/(?:lib/ufw/ufw-init|sbin/netfilter-persistent|libexec/iptables/ip6?tables\.init)$'
+  own_script_stops:
+    CommandLine|re: '^\S+ \S*/(?:ufw-init|netfilter-persistent|ip6?tables\.init) (?:stop|force-stop|flush|flush-all)$'
+    ParentProcessId|gt: 1
+  own_unit:
+    CommandLine: [/usr/sbin/nft flush ruleset, /sbin/nft flush ruleset]
+    ParentProcessId: 1
+    LogonId: 4294967295
+  condition: ufw or service or own_script_stops or (iptables and not own_script) or (nftables and not own_unit)
 advice:
   means: Every service of this host may now be reachable from the network.
   check: Ask the administrators whether they were changing the firewall.
@@ -172,8 +177,7 @@ detection:
   system_reference:
     Program: touch
     CommandLine|re: ' (?:-[acm]*r |--reference[ =])(?:(?:/usr)?/s?bin/\w+|/etc/passwd) '
-  update: {CurrentDirectory: /, User: root, ProcessId|exists: true}
-  condition: (touch or system_reference) and not update
+  condition: touch or system_reference
 advice:
   means: A file was made to look old, so that nobody notices that it is new or changed.
   check: Look at the file's content, and ask the administrators.

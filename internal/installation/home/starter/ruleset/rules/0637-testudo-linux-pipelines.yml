@@ -25,10 +25,8 @@ detection:
   wget:
     Program: wget
     CommandLine|re: ' -\w*O ?-(?: |$)'
-  # Services, such as cloud-init, run the installers that their administrator has chosen.
-  service: {User: root, LogonId: 4294967295}
   reported: {ParentProcessId|exists: true}
-  condition: (curl or wget) and reported and not service
+  condition: (curl or wget) and reported
 ---
 title: A network tool passes its input to a port
 id: e4a38e7c-9e6c-4ade-8585-0749e31a0fb3
