@@ -19,7 +19,7 @@ type agentSetupCmd struct {
 	Address []string `placeholder:"ADDR" help:"Addresses or host names at which the agent reaches the cluster, such as a load balancer or several nodes with this node's ports. Default: the node's $TESTUDO_AGENT_ADDRESS, else its own address."`
 	Group   []string `placeholder:"GROUP" help:"Groups of the agent. Default: default."`
 	Name    string   `help:"Name of the agent. Default: its machine's name."`
-	Tune    bool     `help:"Print only the commands that make an installed agent keep its log lines when it loses its node."`
+	Tune    bool     `help:"Print only the commands that make an installed agent keep its log lines when it loses its node or is stopped."`
 	Only    string   `values:"agent,host" placeholder:"agent|host" help:"Print only the agent's part, or only the host's own part. That needs no node."`
 	Files   string   `placeholder:"DIR" help:"Save the host's own part as files in this directory, for Group Policy or Ansible."`
 }

@@ -1,6 +1,8 @@
 package collectconf
 
 import (
+	"encoding/xml"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -66,6 +68,24 @@ func TestAdd_TakesTheUsersSpelling(t *testing.T) {
 	}
 }
 
+// The query must be the XML that Windows expects after the agent has removed its backslashes.
+func TestAdd_AccessEvents(t *testing.T) {
+	text, _, err := Add(own("", "Security", "eventchannel", "<query>*</query>"))
+	check.Must(t, err)
+	roots, _ := rulexml.ParseStrict([]byte(text))
+	section := systems[0].find(roots, source{location: "Security-Testudo"})
+	unescaped := regexp.MustCompile(`\\(.)`).ReplaceAllString(option(section.Element, "query"), "$1")
+	var list struct {
+		Select []string `xml:"Query>Select"`
+	}
+	check.Must(t, xml.Unmarshal([]byte(unescaped), &list))
+	for _, want := range []string{"EventID=5145", `='\\*\ADMIN$'`, "EventID=4656", "EventID=4663"} {
+		if !strings.Contains(strings.Join(list.Select, " "), want) {
+			t.Errorf("%s lacks %s", unescaped, want)
+		}
+	}
+}
+
 func TestAdd_KeepsTheForm(t *testing.T) {
 	text, _, err := Add(byteOrderMark + "<agent_config>\r\n</agent_config>")
 	check.Must(t, err)
@@ -87,13 +107,13 @@ func TestEdits_AfterTheUsersChanges(t *testing.T) {
 		{name: "text around", text: "<!-- head -->\n" + added + mine, undone: "<!-- head -->\n" + emptyConf + mine},
 		{name: "other line ends", text: crlf(added), undone: crlf(emptyConf)},
 		{name: "nothing else", text: part, undone: emptyConf},
-		{name: "edit", text: strings.Replace(added, ">no<", ">yes<", 1), problem: "lines 1 to 33: the added part was edited"},
+		{name: "edit", text: strings.Replace(added, ">no<", ">yes<", 1), problem: "lines 1 to 39: the added part was edited"},
 		{name: "text on the last line", text: strings.TrimSuffix(part, "\n") + emptyConf, problem: "was edited"},
-		{name: "twice", text: part + added, problem: "lines 1 to 66"},
-		{name: "no begin", text: "\n" + afterBegin, problem: "line 33: the added part has lost"},
+		{name: "twice", text: part + added, problem: "lines 1 to 78"},
+		{name: "no begin", text: "\n" + afterBegin, problem: "line 39: the added part has lost"},
 		{name: "no end", text: beforeEnd, problem: "line 1: the added part has lost"},
 		{name: "nested", text: "<agent_config>\n" + part + "</agent_config>", problem: "line 2: the added part is inside"},
-		{name: "broken", text: added + "<agent_config>\n", problem: "line 36"},
+		{name: "broken", text: added + "<agent_config>\n", problem: "line 42"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			renewed, _, addErr := Add(tc.text)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"testudo/internal/agents/enrol/agentsetup"
 	"testudo/internal/analysis/rules/rulexml"
 )
 
@@ -24,20 +25,38 @@ type source struct{ name, location, query string }
 // scriptEvents selects the script blocks. No shipped rule reads the rest of the channel.
 const scriptEvents = "Event/System[EventID=4104]"
 
+// accessEvents selects those of the events 5145, 4656 and 4663 that the rules read: accesses to
+// administrative shares, except for the pipes of everyday requests, and to processes. An agent's own
+// section for the Security log leaves them all out, because file servers write millions.
+//
+// Windows ignores the location of such a structured query. So the section has a location of its own,
+// and adds to the agent's section instead of replacing it. The agent removes one level of backslashes.
+const accessEvents = `\<QueryList>\<Query Id="0" Path="Security">` +
+	`\<Select Path="Security">*[System[EventID=5145]] and *[EventData[` +
+	`Data[@Name='ShareName']='\\\\*\\ADMIN$' or Data[@Name='ShareName']='\\\\*\\C$' or Data[@Name='ShareName']='\\\\*\\IPC$']]\</Select>` +
+	`\<Select Path="Security">*[System[EventID=4656 or EventID=4663]] and *[EventData[Data[@Name='ObjectType']='Process']]\</Select>` +
+	`\<Suppress Path="Security">*[EventData[` +
+	`Data[@Name='RelativeTargetName']='lsarpc' or Data[@Name='RelativeTargetName']='samr' or ` +
+	`Data[@Name='RelativeTargetName']='NETLOGON' or Data[@Name='RelativeTargetName']='netlogon' or ` +
+	`Data[@Name='RelativeTargetName']='srvsvc' or Data[@Name='RelativeTargetName']='wkssvc' or ` +
+	`Data[@Name='RelativeTargetName']='netdfs' or Data[@Name='RelativeTargetName']='spoolss' or ` +
+	`Data[@Name='RelativeTargetName']='winreg' or Data[@Name='RelativeTargetName']='MsFteWds']]\</Suppress>` +
+	`\</Query>\</QueryList>`
+
 var systems = []system{
 	{name: "Windows", filter: "^Microsoft", prefix: "microsoft windows", format: "eventchannel", logs: []source{
 		{name: "Sysmon", location: "Microsoft-Windows-Sysmon/Operational"},
 		{name: "PowerShell", location: "Microsoft-Windows-PowerShell/Operational", query: scriptEvents},
 		{name: "PowerShell 7", location: "PowerShellCore/Operational", query: scriptEvents},
 		{name: "Defender", location: "Microsoft-Windows-Windows Defender/Operational"},
+		{name: "Shares and LSASS", location: "Security-Testudo", query: accessEvents},
 	}},
 	{name: "Linux", filter: "^Linux", prefix: "linux", format: "audit", logs: []source{
 		{name: "auditd", location: "/var/log/audit/audit.log"},
 	}},
 }
 
-// section returns the <localfile> of a log. Without <only-future-events>, an agent would skip what
-// happens while it is stopped, as during a boot.
+// section returns the <localfile> of a log.
 func (s system) section(log source) string {
 	text := "  <localfile>\n"
 	text += "    <location>" + log.location + "</location>\n"
@@ -45,7 +64,7 @@ func (s system) section(log source) string {
 	if log.query != "" {
 		text += "    <query>" + log.query + "</query>\n"
 	}
-	text += "    <only-future-events>no</only-future-events>\n"
+	text += "    " + agentsetup.SendBacklog + "\n"
 	return text + "  </localfile>\n"
 }
 

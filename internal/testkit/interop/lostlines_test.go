@@ -157,12 +157,9 @@ func (x *lineTrial) startSending(enrolPort int, ports ...int) {
 
 // tune runs the commands of "agents setup" that edit the agent's settings.
 func (x *lineTrial) tune() {
-	for line := range strings.Lines(x.testudo("agents", "setup", "--tune", "debian")) {
-		command, isPrivileged := strings.CutPrefix(line, "sudo ")
-		if isPrivileged && strings.Contains(command, "/var/ossec/etc/") {
-			check.Must(x.t, exec.Command("sh", "-c", strings.ReplaceAll(command, "/var/ossec", x.agent.home)).Run())
-		}
-	}
+	local := strings.NewReplacer("sudo systemctl restart wazuh-agent", "true", "sudo ", "", "/var/ossec", x.agent.home)
+	script := local.Replace(x.testudo("agents", "setup", "--tune", "debian"))
+	check.Must(x.t, exec.Command("sh", "-c", script).Run())
 }
 
 // startHAProxy runs HAProxy with the settings of docs/haproxy.md, and returns its port.

@@ -34,6 +34,11 @@ var Systems = []string{"debian", "rpm", "windows", "macos"}
 // Placeholder stands for the enrolment password if Options.HidePassword is set.
 const Placeholder = "ENROLMENT-PASSWORD"
 
+// SendBacklog is the option of a <localfile> that makes an agent send the lines that were written while
+// it was stopped. At its first start, it sends nothing old. If a file's backlog exceeds max-size, 10 MB
+// by default, the agent skips all of it without a word; 2G would overflow on Windows.
+const SendBacklog = `<only-future-events max-size="1G">no</only-future-events>`
+
 // Options describes the new agent. The caller checks that its groups exist.
 type Options struct {
 	Addresses    []string // at which it reaches the cluster; the default is from addressVariable, or this machine's
@@ -121,12 +126,15 @@ var commands string
 // Commands returns the lines to run on one of Systems.
 func (s *Setup) Commands(system string) (string, error) { return render(system, s) }
 
-// Tuning returns the lines that make an installed agent keep its log lines during a move, and
-// restart it. Commands gives a new agent the same settings.
+// Tuning returns the lines that make an installed agent keep its log lines during a move or a
+// stop, and restart it. Commands gives a new agent the same settings.
 func Tuning(system string) (string, error) { return render("tune "+system, nil) }
 
 func render(name string, values any) (string, error) {
-	functions := template.FuncMap{"join": strings.Join, "sh": quoteShell, "powershell": quotePowerShell}
+	functions := template.FuncMap{
+		"join": strings.Join, "sh": quoteShell, "powershell": quotePowerShell,
+		"sendBacklog": func() string { return SendBacklog },
+	}
 	templates := template.Must(template.New("").Funcs(functions).Parse(commands + hostCommands))
 	var text strings.Builder
 	err := templates.ExecuteTemplate(&text, name, values)

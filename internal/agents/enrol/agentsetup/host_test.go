@@ -27,14 +27,23 @@ func TestHostFiles_SurviveAPaste(t *testing.T) {
 	check.Must(t, xml.Unmarshal([]byte(sysmonConfig), new(struct{})))
 }
 
-// pipeToPowerShell runs a text after the stand-ins, and returns the calls that they saw and all output.
-func pipeToPowerShell(t *testing.T, text string) (calls, output string) {
+func withStandIns(t *testing.T, text string) string {
 	standIns, err := os.ReadFile("testdata/windows.ps1")
 	check.Must(t, err)
-	cmd := exec.CommandContext(t.Context(), need.PowerShell.Require(t), "-NoProfile", "-Command", "-")
+	return string(standIns) + text
+}
+
+func powerShell(t *testing.T, arguments ...string) *exec.Cmd {
+	cmd := exec.CommandContext(t.Context(), need.PowerShell.Require(t), append([]string{"-NoProfile"}, arguments...)...)
 	dir := t.TempDir()
 	cmd.Env = append(os.Environ(), "ProgramW6432="+dir, "HOME="+dir, "POWERSHELL_TELEMETRY_OPTOUT=1", "POWERSHELL_UPDATECHECK=Off", "TERM=dumb")
-	cmd.Stdin = strings.NewReader(string(standIns) + text)
+	return cmd
+}
+
+// pipeToPowerShell runs a text after the stand-ins, and returns the calls that they saw and all output.
+func pipeToPowerShell(t *testing.T, text string) (calls, output string) {
+	cmd := powerShell(t, "-Command", "-")
+	cmd.Stdin = strings.NewReader(withStandIns(t, text))
 	printed, _ := cmd.CombinedOutput() // the callers judge the output
 	for _, call := range regexp.MustCompile(`call: (.*)`).FindAllStringSubmatch(string(printed), -1) {
 		calls += call[1] + "; "

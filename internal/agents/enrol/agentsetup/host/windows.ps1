@@ -36,6 +36,10 @@
     Enable-Audit '0CCE9227'              # Other Object Access Events
     Enable-Audit '0CCE9210'              # Security State Change
 
+    # Remote commands over administrative shares, and reads of LSASS. The agent sends only a part of these.
+    Enable-Audit '0CCE9244'              # Detailed File Share
+    Enable-Audit '0CCE921F'              # Kernel Object
+
     # Policies and rights
     Enable-Audit '0CCE922F'              # Audit Policy Change
     Enable-Audit '0CCE9230'              # Authentication Policy Change

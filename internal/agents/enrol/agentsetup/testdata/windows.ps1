@@ -1,4 +1,4 @@
-# Stand-ins for the parts of Windows that the host's script uses. They print each call that matters.
+# Stand-ins for the parts of Windows that the scripts use. They print each call that matters.
 # $machine describes the host; the test sets it next.
 $machine = @{ Signer = 'CN=Microsoft Windows Publisher, O=Microsoft Corporation, C=US'; Status = 'Valid'; Minor = 15 }
 
@@ -9,6 +9,7 @@ function Get-WinEvent { $machine.HasChannel }
 function Get-CimInstance { if ($machine.Service) { @{ PathName = $machine.Service } } }
 function Get-Service { [pscustomobject]@{ Status = 'Running' } }
 function Restart-Service { 'call: restart' }
+function Start-Service {}
 function Invoke-WebRequest {}
 function Expand-Archive {}
 function Get-AuthenticodeSignature { @{ Status = $machine.Status; SignerCertificate = @{ Subject = $machine.Signer } } }
@@ -19,6 +20,7 @@ function Get-Item($Path) {
 }
 
 function Start-Process($Program, $Arguments) {
+    if ($Program -eq 'msiexec.exe') { return @{ ExitCode = [int]$machine.InstallerCode } }
     Write-Host "call: $($Arguments -replace ' ".*')"
     $machine.Service = 'C:\Windows\Sysmon64.exe'
     $machine.Rules = 1, 2

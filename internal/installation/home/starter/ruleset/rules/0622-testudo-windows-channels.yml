@@ -1,8 +1,8 @@
 # What Windows' own channels show of an intruder on any host, where no XML rule alerts. Services
 # are in 0430-testudo-windows-system.xml, and new tasks in 0420-testudo-windows-changes.xml.
 #
-# Default agents don't send the events 4656, 4663 and 5145, or the channels of the task scheduler
-# and the firewall.
+# Agents send the events 4656, 4663 and 5145 after both steps of docs/detect.md. These steps don't
+# collect the channels of the task scheduler and the firewall.
 
 title: A tool for remote commands used an administrative share
 id: 0758b2a9-cfaf-4976-aefd-baaedfeb670e
