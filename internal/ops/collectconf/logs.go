@@ -49,7 +49,7 @@ var systems = []system{
 		{name: "PowerShell", location: "Microsoft-Windows-PowerShell/Operational", query: scriptEvents},
 		{name: "PowerShell 7", location: "PowerShellCore/Operational", query: scriptEvents},
 		{name: "Defender", location: "Microsoft-Windows-Windows Defender/Operational"},
-		{name: "Shares and LSASS", location: "Security-Testudo", query: accessEvents},
+		{name: "Shares/LSASS", location: "Security-Testudo", query: accessEvents},
 	}},
 	{name: "Linux", filter: "^Linux", prefix: "linux", format: "audit", logs: []source{
 		{name: "auditd", location: "/var/log/audit/audit.log"},
