@@ -515,7 +515,7 @@ paths:
       summary: Get an agent's key
       description: >-
         Returns the key in the form that an agent imports. Whoever has it can pose as the agent.
-        `agent:read_key` follows `agent:read` unless a policy names it; the role `analyst` lacks it.
+        Unless a policy names `agent:read_key`, it follows `agent:read` only in roles that manage agents.
       parameters:
         - $ref: "#/components/parameters/agent_id"
         - $ref: "#/components/parameters/pretty"
@@ -14840,10 +14840,10 @@ x-action-catalogue:
     description: Register agents
     resources: ["*:*"]
   agent:read:
-    description: Read agents, their keys, configuration, statistics and alerts
+    description: Read agents, their configuration, statistics and alerts
     resources: ["agent:id", "agent:group"]
   agent:read_key:
-    description: Read the keys of agents. It follows agent:read, except in the role analyst
+    description: Read the keys of agents. It follows agent:read in roles that manage agents
     resources: ["agent:id", "agent:group"]
   agent:delete:
     description: Remove agents

@@ -8680,7 +8680,7 @@ func (c *Client) AddAgentToGroup(ctx context.Context, agentID string, groupID st
 
 // GetAgentKey calls GET /agents/{agent_id}/key: get an agent's key.
 //
-// Returns the key in the form that an agent imports. Whoever has it can pose as the agent. `agent:read_key` follows `agent:read` unless a policy names it; the role `analyst` lacks it.
+// Returns the key in the form that an agent imports. Whoever has it can pose as the agent. Unless a policy names `agent:read_key`, it follows `agent:read` only in roles that manage agents.
 func (c *Client) GetAgentKey(ctx context.Context, agentID string, params *GetAgentKeyParams) (*AgentKeysAnswer, error) {
 	return call[AgentKeysAnswer](ctx, c, request{method: "GET", path: "/agents/{agent_id}/key", pathValues: []string{agentID}, params: params})
 }

@@ -1,7 +1,9 @@
 package web
 
 import (
+	"fmt"
 	"net/http"
+	"net/http/cookiejar"
 	"net/url"
 	"regexp"
 	"strings"
@@ -47,6 +49,7 @@ func TestPage_People(t *testing.T) {
 
 	t.Run("users and roles", m.testUsersAndRoles)
 	t.Run("nobody gives more rights", m.testEscalation)
+	t.Run("logout", m.testLogout)
 	t.Run("API tokens", m.testAPITokens)
 	t.Run("senders", m.testSenders)
 	t.Run("upgrades", m.testUpgrades)
@@ -142,7 +145,39 @@ func (m *staff) testEscalation(t *testing.T) {
 
 	blind := m.member(t, "blind", "users_admin") // may read no role
 	expectView(t, blind.submit(usersView+"/password", "name=second"+withOther), 403, exceeds)
-	expectView(t, blind.submit(usersView+"/remove", "name=friend"), 200, "The user is removed")
+	expectView(t, blind.submit(usersView+"/remove", "name=friend"), 403, "change a user or role that has them")
+
+	users := apitest.Items[struct{ ID int }](m.Master().Admin().Get("/security/users?q=username=second"))
+	stronger := fmt.Sprint("/security/users/", users[0].ID)
+	for _, n := range []*apitest.Node{m.Master(), m.worker} {
+		api := n.Client()
+		api.Login("blind", sitePassword)
+		wantIn(t, string(api.Do(http.MethodPut, stronger, `{"password":"`+otherPassword+`"}`).Body), "Permission denied: you can't give")
+		api.Login("friend", otherPassword)
+		wantIn(t, string(api.Get("/agents/001/key").Body), "Permission denied")
+	}
+	expectView(t, clerk.submit(usersView+"/remove", "name=friend"), 200, "The user is removed")
+}
+
+// copyOfSession returns a browser with a copy of the user's cookies.
+func (v *siteUser) copyOfSession() *siteUser {
+	site, err := url.Parse(v.url)
+	check.Must(v.t, err)
+	jar, _ := cookiejar.New(nil)
+	jar.SetCookies(site, v.client.Jar.Cookies(site))
+	return &siteUser{v.t, v.url, &http.Client{Jar: jar, Transport: v.client.Transport}}
+}
+
+func (m *staff) testLogout(t *testing.T) {
+	other := m.member(t, "leaver", "readonly")
+	for _, n := range []*apitest.Node{m.Master(), m.worker} {
+		leaving := visit(t, n, "leaver", sitePassword)
+		saved := leaving.copyOfSession()
+		expectView(t, saved.get("/page/agents"), 200, "web-01")
+		expectView(t, leaving.submit("/page/signout", ""), 200, "You are logged out", "!keeps trying")
+		expectView(t, saved.get("/page/agents"), 200, "session has ended")
+	}
+	expectView(t, other.get("/page/agents"), 200, "web-01")
 }
 
 func (m *staff) testAPITokens(t *testing.T) {

@@ -180,7 +180,8 @@ func TestSession_WithoutTheMaster(t *testing.T) {
 	v.get("/page/help/troubleshooting.md").expect(200, "Troubleshoot")
 	w.change(func() { clear(w.tokens) })
 	v.get("/").expect(503, "!mgr-01")
-	v.send("POST", "/page/signout", url.Values{"csrf": {csrf}}).expectRedirect("/page/signin?out=1")
+	v.send("POST", "/page/signout", url.Values{"csrf": {csrf}}).expectRedirect("/page/signin?out=1&pending=1")
+	v.get("/page/signin?out=1&pending=1").expect(200, "You are logged out.", "mgr-02 keeps trying")
 }
 
 func TestLogOut(t *testing.T) {

@@ -193,6 +193,9 @@ func TestSignOn_Failover(t *testing.T) {
 	revoked, _ := c.signOn(rest[0], "analyst-2", "soc")
 	leaving, page := c.signOn(rest[0], "analyst-2", "soc")
 	c.at(rest[1], leaving).post(page, "/page/signout/everywhere", url.Values{})
+	loggedOut, page := c.signOn(rest[0], "analyst-1", "soc")
+	saved := c.at(rest[0], loggedOut).copyOfSession().client.Jar
+	c.at(rest[1], loggedOut).post(page, "/page/signout", url.Values{})
 	namesake, back := c.begin(old, "/page/groups")
 
 	old.Stop()
@@ -200,6 +203,7 @@ func TestSignOn_Failover(t *testing.T) {
 	c.LogIn(next)
 	wantIn(t, c.at(next, staying).get("/page/groups").html, "Logged in as sso:analyst-1 on")
 	wantIn(t, c.at(next, revoked).get("/page/groups").html, "session has ended")
+	wantIn(t, c.at(next, saved).get("/page/groups").html, "session has ended")
 	c.provider.Set(oidctest.As("Analyst-1", "soc"))
 	wantIn(t, c.at(next, namesake).get(back).html, "Logged in as sso:analyst-1~2 on")
 }

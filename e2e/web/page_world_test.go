@@ -128,6 +128,13 @@ func (w *world) Renew(ctx context.Context, token, receipt string, from netip.Add
 	return w.NewToken(ctx, who, nil)
 }
 
+func (w *world) EndSession(_ context.Context, token string, _ netip.Addr) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	delete(w.tokens, token)
+	return w.authErr
+}
+
 func (w *world) CheckToken(_ context.Context, token string, from netip.Addr) (auth.Identity, error) {
 	who, known := w.LastKnown(token, from)
 	w.mu.Lock()

@@ -18,6 +18,7 @@ func (s *roleRunner) masterAPITokens(_ context.Context, r *role) (rolePart, erro
 		Log:    s.taskLog("API"),
 	})
 	s.tokens.SetAPITokens(end)
+	r.master.security.SetTokenRoles(end.Roles)
 	return rolePart{
 		exchanges: []member.Exchange{end},
 		tasks:     []task{{"API tokens", end.Run}},

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/functions/destinationapi"
 	"testudo/internal/api/functions/fleetapi"
+	"testudo/internal/api/functions/securityapi"
 	"testudo/internal/api/functions/settingsapi"
 	"testudo/internal/cluster/exchange/agentcopy"
 	"testudo/internal/cluster/exchange/authority"
@@ -111,6 +112,7 @@ type masterRole struct {
 	keySync      *keysync.Master // nil if cluster.json leaves out client.keys
 	keys         *keystore.Store // nil unless enrolment is embedded or the master is elected
 	users        *userdb.Store
+	security     *securityapi.API
 	authority    *authority.Master
 	sharedKey    *sharedkey.Master
 	destinations *destinationapi.API

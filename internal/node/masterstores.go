@@ -167,9 +167,11 @@ func (s *roleRunner) masterUsers(ctx context.Context, r *role) (rolePart, error)
 	c.Release, c.Presented = s.homeRelease(), s.releases.presented
 	users := userdb.New(c)
 	r.master.users = users
+	r.master.security = securityapi.New(users, hasher)
 	p := rolePart{
 		exchanges: []member.Exchange{s.tokens},
-		functions: []functions.Part{securityapi.New(users, hasher)},
+		functions: []functions.Part{r.master.security},
+		lateTasks: []task{{"logouts", s.tokens.RepeatLogouts}},
 		close: func() {
 			s.tokens.SetUsers(nil, nil)
 			users.Close()

@@ -56,5 +56,6 @@ func (s *roleRunner) workerUsers(context.Context, *role) (rolePart, error) {
 	return rolePart{
 		exchanges: []member.Exchange{s.tokens},
 		functions: []functions.Part{securityapi.New(nil, nil)},
+		lateTasks: []task{{"logouts", s.tokens.RepeatLogouts}},
 	}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"testudo/internal/api/access/directory"
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/contract"
 	"testudo/internal/installation/errcode"
 )
@@ -70,7 +71,7 @@ func securityRequest(function string, args directory.Args) (method, target strin
 
 // explainChange turns the directory's own errors into problems.
 func explainChange(err error) error {
-	if errors.Is(err, directory.ErrExceeds) {
+	if errors.Is(err, userdb.ErrExceeds) {
 		return &problem{http.StatusForbidden, "Nothing was changed.", sentence(err.Error()) + " Ask an administrator."}
 	}
 	if _, isIncomplete := errors.AsType[*directory.IncompleteError](err); isIncomplete {

@@ -12,13 +12,13 @@ import (
 // builtInRoles describes the default roles, whose policies the API can't change.
 var builtInRoles = map[string]string{
 	"administrator":    "May do everything.",
-	"readonly":         "May see everything except users and roles, including agents’ keys. Changes nothing.",
-	"users_admin":      "May add, change and remove users, and end everybody’s sessions.",
-	"agents_readonly":  "May see all agents with their alerts and keys, and the groups.",
+	"readonly":         "May see everything except users, roles and agents’ keys. Changes nothing.",
+	"users_admin":      "May add, change and remove users who have no further rights, and end everybody’s sessions.",
+	"agents_readonly":  "May see all agents with their alerts, and the groups, but no keys.",
 	"agents_admin":     "May add, restart, upgrade and remove agents, close their alerts, and change groups.",
 	"cluster_readonly": "May see the nodes and their settings.",
 	"cluster_admin":    "May see, configure and restart the nodes, and read the cluster’s key.",
-	"analyst":          "May see what readonly sees, except agents’ keys, and take, close and comment on alerts.",
+	"analyst":          "May see what readonly sees, and take, close and comment on alerts.",
 }
 
 // actionWords words each action. Actions with the same verb are listed together.

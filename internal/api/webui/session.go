@@ -26,7 +26,7 @@ const (
 	maxForm = 16 << 10
 )
 
-// session is the content of the session cookie. Nodes store nothing about a session, so
+// session is the content of the session cookie. Nodes store nothing about an open session, so
 // that a load balancer may send each request to another node.
 //
 // The cookie is encrypted, so that its token can't be extracted and used with the API.

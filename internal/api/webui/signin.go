@@ -16,6 +16,7 @@ import (
 const (
 	loginPath     = prefix + "signin"
 	signedOutPath = loginPath + "?out=1"
+	pendingPath   = signedOutPath + "&pending=1" // the master hasn't confirmed the logout
 )
 
 // loginForm is the data of the template "signin".
@@ -26,6 +27,7 @@ type loginForm struct {
 	Name          string // the name that was entered
 	Ended         bool   // the user had a session, which has ended
 	LoggedOut     bool
+	IsPending     bool     // the master hasn't confirmed the logout
 	Failure       string   // why the last attempt failed
 	Claims        []string // those of a person who has no role
 	SignOn        string   // the link for single sign-on, or ""
@@ -67,6 +69,7 @@ func (h *Handler) showLogin(w http.ResponseWriter, r *http.Request) {
 	query := r.URL.Query()
 	_, hasSession := h.readSession(r) // show "logged out" only if the cookie is gone, because any link can set the parameter
 	form := loginForm{Next: query.Get("next"), Ended: query.Has("ended"), LoggedOut: query.Has("out") && !hasSession}
+	form.IsPending = query.Has("pending")
 	h.renderLogin(w, r, http.StatusOK, form)
 }
 
@@ -109,6 +112,7 @@ func (h *Handler) checkLogin(r *http.Request, name, password string) (login, err
 	if err != nil {
 		return login{}, err
 	}
+	who.Session = rand.Text()
 	token, err := h.cfg.Auth.NewToken(r.Context(), who, nil)
 	return login{token, who.Receipt}, err
 }
@@ -135,27 +139,29 @@ func (h *Handler) explainLogin(err error) (status int, message string) {
 	return http.StatusServiceUnavailable, "Your password can’t be checked at present. Try again; the log of " + h.cfg.Node + " has the reason."
 }
 
-// logOut ends the session in this browser. It needs no master, and leaves the user's
-// other sessions and API tokens alone.
+// logOut ends the session, also for a copy of its cookie. It leaves the user's other sessions and
+// API tokens alone. Without a master it still deletes the cookie.
 func (h *Handler) logOut(w http.ResponseWriter, r *http.Request) {
 	switch s, ok := h.readSession(r); {
 	case !ok: // a cross-site POST arrives without the cookie, and must not delete it
 		http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
 	case !checkForm(w, r, s.CSRF, maxForm):
 		h.showProblem(w, &request{Request: r, session: s}, view{}, errStaleForm)
+	case h.cfg.Auth.EndSession(r.Context(), s.Token, clientAddress(r)) != nil:
+		deleteSession(w, r, pendingPath)
 	default:
-		endSession(w, r)
+		deleteSession(w, r, signedOutPath)
 	}
 }
 
-// endSession deletes the session cookie and sends the browser to the login form.
-func endSession(w http.ResponseWriter, r *http.Request) {
+// deleteSession deletes the session cookie and sends the browser to the login form at the given URL.
+func deleteSession(w http.ResponseWriter, r *http.Request, form string) {
 	setCookie(w, r, sessionCookie, "")
-	http.Redirect(w, r, signedOutPath, http.StatusSeeOther)
+	http.Redirect(w, r, form, http.StatusSeeOther)
 }
 
-// logOutEverywhere revokes all of the user's tokens: those of other browsers, of a copy
-// of this session's cookie, and of programs that use the API.
+// logOutEverywhere revokes all of the user's tokens: those of other browsers, and of
+// programs that use the API.
 func (h *Handler) logOutEverywhere(r *request) (content, error) {
 	var answer struct{}
 	err := h.do(r, http.MethodDelete, "/security/user/authenticate", nil, &answer)

@@ -132,7 +132,7 @@ func addUser(r *request, d *directory.Directory, name string) (refusal string, _
 	if len(roles) == 0 && len(d.Roles) > 0 {
 		return "Tick at least one role.", nil
 	}
-	if err := d.CheckRoles(r.Context(), r.who.Permissions, roles); err != nil {
+	if err := d.CheckUser(r.Context(), r.who.Permissions, directory.Item{Roles: roles}); err != nil {
 		return "", err
 	}
 	_, err = d.Add(r.Context(), name, password, roles)
@@ -217,8 +217,10 @@ func (h *Handler) changeRoles(r *request) (content, error) {
 	if err != nil {
 		return showUser(r, d, u, roleIsGone)
 	}
-	if err := d.CheckRoles(r.Context(), r.who.Permissions, wanted); err != nil {
-		return content{}, explainChange(err)
+	for _, roles := range [][]int{u.Roles, wanted} {
+		if err := d.CheckUser(r.Context(), r.who.Permissions, directory.Item{RunAs: u.RunAs, Roles: roles}); err != nil {
+			return content{}, explainChange(err)
+		}
 	}
 	_, err = d.ChangeRoles(r.Context(), u.Username, nil, add, remove)
 	return content{redirect: u.Path() + "&done=roles"}, explainChange(err)
@@ -238,7 +240,7 @@ func (h *Handler) setPassword(r *request) (content, error) {
 	if refusal != "" {
 		return showUser(r, d, u, refusal)
 	}
-	if err := d.CheckTakeover(r.Context(), r.who.Permissions, u.Item); err != nil {
+	if err := d.CheckUser(r.Context(), r.who.Permissions, u.Item); err != nil {
 		return content{}, explainChange(err)
 	}
 	return content{redirect: u.Path() + "&done=password"}, d.SetPassword(r.Context(), u.Item, password)

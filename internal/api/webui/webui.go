@@ -37,6 +37,7 @@ type Auth interface {
 	NewToken(ctx context.Context, who auth.Identity, authContext json.RawMessage) (string, error)
 	Renew(ctx context.Context, token, receipt string, from netip.Addr) (string, error)
 	CheckToken(ctx context.Context, token string, from netip.Addr) (auth.Identity, error)
+	EndSession(ctx context.Context, token string, from netip.Addr) error
 	LastKnown(token string, from netip.Addr) (auth.Identity, bool)
 }
 
@@ -224,7 +225,7 @@ func (h *Handler) serveView(w http.ResponseWriter, plain *http.Request, v view) 
 			h.showProblem(w, r, v, err)
 		}
 	case c.logOut:
-		endSession(w, plain)
+		deleteSession(w, plain, signedOutPath)
 	case c.logIn != nil:
 		h.startSession(w, plain, c.logIn.token, c.logIn.receipt, c.redirect)
 	case c.redirect != "":

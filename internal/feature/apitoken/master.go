@@ -79,6 +79,17 @@ func (m *Master) load(ctx context.Context) (tokens, error) {
 	return m.tokens, nil
 }
 
+// Roles returns the roles of each token that hasn't ended. It is a securityapi.TokenRoles.
+func (m *Master) Roles(ctx context.Context) (roles [][]int, _ error) {
+	all, err := m.load(ctx)
+	for _, t := range all.listed() {
+		if t.Ended == "" {
+			roles = append(roles, t.roleIDs())
+		}
+	}
+	return roles, err
+}
+
 // change lets edit modify a copy of the tokens, and stores the result.
 func (m *Master) change(ctx context.Context, edit func(tokens) error) error {
 	m.writing.Lock()

@@ -70,6 +70,7 @@ var Masters = operator.Command[MastersRequest, failover.Report](failover.Command
 type need struct{ action, kind, id string }
 
 func (n need) isMet(p rbac.Permissions) bool {
+	p = p.ForAction(n.action)
 	switch n.id {
 	case "*":
 		return p.AllowsAll(n.action, n.kind)
@@ -158,7 +159,7 @@ var table = map[string]row{
 	localsock.GetStatus:       fixed(local(nodes)),
 	health.Command.Name:       fixed(local(nodes)),
 	health.ForgetCommand.Name: fixed(change(access("Remove node"), admin)),
-	Export.Name:               fixed(change(sensitive("Export agents' keys"), admin)),
+	Export.Name:               fixed(change(sensitive("Export agents' keys"), slices.Concat(admin, []need{{rbac.ReadKey, "agent:id", "*"}}))),
 
 	// The doctor's report names weak passwords and unprotected files.
 	Doctor.Name:             typed(Doctor, "", func(DoctorQuery) rule { return local(admin) }),

@@ -51,6 +51,7 @@ func (x *exam) users(ctx context.Context) {
 		return
 	}
 	x.claims(db)
+	x.rulePatterns(db)
 	hasher := password.New(password.Config{})
 	for _, name := range userdb.DefaultUsers {
 		if u := db.User(name); u != nil {

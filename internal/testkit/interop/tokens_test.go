@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -126,9 +127,13 @@ func (a httpAPI) login(credentials, authContext string) string {
 	return a.expect(http.StatusOK, credentials, "POST", target+"?raw=true", authContext)
 }
 
+// keyDenial is the entry with which Testudo withholds agents' keys from read-only roles.
+var keyDenial = regexp.MustCompile(`"agent:read_key": ?\{"agent:id:\*": ?"deny"\}, ?`)
+
+// policies returns a token's permissions, without keyDenial.
 func (a httpAPI) policies(token string) string {
 	a.cluster.t.Helper()
-	return normalise(a.expect(http.StatusOK, token, "GET", ownPath, ""))
+	return normalise(keyDenial.ReplaceAllString(a.expect(http.StatusOK, token, "GET", ownPath, ""), ""))
 }
 
 func (a httpAPI) waitRefuses(token, after string) {

@@ -20,7 +20,7 @@ var adminActions = []string{
 // policy has the kind Administrator.
 func ManagesUsers(p rbac.Policy) bool {
 	isAdminAction := func(action string) bool { return slices.Contains(adminActions, action) }
-	return p.Effect == "allow" && slices.ContainsFunc(p.Actions, isAdminAction)
+	return p.Allows() && slices.ContainsFunc(p.Actions, isAdminAction)
 }
 
 // DefinitionManagesUsers is like ManagesUsers, for a policy's JSON. An invalid policy allows nothing.

@@ -3,7 +3,6 @@ package auth
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -45,6 +44,9 @@ type Identity struct {
 	// Receipt is a secret from CheckPassword that proves the login to NewToken and Renew.
 	// It is empty in an identity from a token.
 	Receipt string
+	// Session is a random id that the caller of NewToken may set, so that EndSession ends only this
+	// login and its renewals.
+	Session string
 	// Token is the secret that proves an identity from CheckToken; see [dapi.WithToken].
 	Token string
 }
@@ -77,7 +79,7 @@ type authority interface {
 	checkPassword(ctx context.Context, user, password string, client netip.Addr) (receipt string, err error)
 	// newToken returns a new token. If the password has changed since the receipt was
 	// issued, it returns either ErrCredentials or a token that is already revoked.
-	newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error)
+	newToken(ctx context.Context, args newTokenArgs) (string, error)
 	// checkToken returns the verdict about a valid token, or ErrToken.
 	checkToken(ctx context.Context, token string, client netip.Addr) (verdict, error)
 }
@@ -105,6 +107,7 @@ type Service struct {
 	remote atomic.Pointer[authority] // nil unless this node has a session with a master
 
 	masterHasAPITokens atomic.Bool // the latest master has offered featureAPITokens
+	masterHasSessions  atomic.Bool // likewise for featureSessions
 
 	limits    *loginLimits
 	logins    *gate
@@ -112,6 +115,7 @@ type Service struct {
 	verdicts  *verdicts
 	relayed   *relayed
 	signOns   *signOns
+	logouts   pendingLogouts
 }
 
 // New returns the Service of a node. Register it as one of the node's member.Exchanges, and
@@ -130,6 +134,7 @@ func New(cfg Config) *Service {
 		verdicts:  newVerdicts(),
 		relayed:   newRelayed(),
 		signOns:   newSignOns(),
+		logouts:   pendingLogouts{tokens: map[string]netip.Addr{}},
 	}
 	s.role.Store(&role{})
 	s.SetUsers(cfg.Users, cfg.Hasher)
@@ -160,6 +165,7 @@ func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Co
 		mux.Offer(session.FeatureTokens)
 		mux.Offer(featureSignOn)
 		mux.Offer(featureAPITokens)
+		mux.Offer(featureSessions)
 		return nil
 	}
 	return func(ctx context.Context) {
@@ -171,6 +177,7 @@ func (s *Service) Offer(peer *session.Session, mux *session.Mux) func(context.Co
 		}
 		s.signOns.masterHas.Store(peer.PeerHas(featureSignOn))
 		s.masterHasAPITokens.Store(peer.PeerHas(featureAPITokens))
+		s.masterHasSessions.Store(peer.PeerHas(featureSessions))
 		s.remote.Store(&a)
 		s.verdicts.expire() // recheck all tokens, because the master may have changed
 		<-ctx.Done()

@@ -49,6 +49,10 @@ type claims struct {
 	// SignedOn is the second in which the provider of single sign-on confirmed the user; 0 after
 	// other logins.
 	SignedOn int64 `json:"signed_on,omitempty"`
+
+	// Session is the random id of a session of the web UI, and stays the same at each renewal.
+	// It is empty after other logins.
+	Session string `json:"sid,omitempty"`
 }
 
 // settings is security.yaml, in the form in which nodes exchange it.

@@ -5,7 +5,7 @@
 // The files are:
 //   - login.go and limits.go for logins, and token.go for the check of each request;
 //   - master.go for the master's decisions, and functions.go to offer them to workers;
-//   - ownpassword.go for the change of one's own password;
+//   - ownpassword.go for the change of one's own password, and logout.go for the end of one session;
 //   - relayed.go for the master's stricter rules for joined workers;
 //   - remote.go to ask a Testudo master, and wazuh.go to ask a 4.7.5 master;
 //   - signon.go, signonmaster.go, provider.go, scopes.go and person.go for single sign-on;
@@ -29,6 +29,15 @@
 // revocations don't depend on a clock that was set back, or on the clocks of different masters. A
 // new master accepts the tokens of a master whose clock was ahead by up to a token's lifetime, and
 // ends them by its own clock.
+//
+// # Logging out
+//
+// All tokens of a session of the web UI have the same claim "sid". A logout stores that id beside
+// the other revocations, so it survives a restart and a failover. If the master can't be reached,
+// the node keeps the logout in memory and repeats it.
+//
+// A Wazuh master or one of Testudo 0.5 signs no such claim. A logout then revokes all login tokens
+// of the user, because a copy of the cookie must not stay valid.
 //
 // # Single sign-on
 //

@@ -42,6 +42,7 @@ func (s *Service) Functions() []dapi.Function {
 		onMaster(s, moduleOwn, "new_token", s.serveNewToken),
 		onMaster(s, moduleOwn, "get_page_secret", s.servePageSecret),
 		onMaster(s, moduleOwn, "check_token", serveToken),
+		onMaster(s, moduleOwn, "end_session", serveEndSession),
 		onMaster(s, moduleOwn, "get_sign_on", serveSignOnPage),
 		onMaster(s, moduleOwn, "sign_on", s.serveSignOn),
 		onMaster(s, moduleOwn, "renew_sign_on", serveRenewal),
@@ -142,7 +143,7 @@ func (s *Service) servePageSecret(_ context.Context, m *master, _ *dapi.Call, _ 
 
 func (s *Service) serveNewToken(ctx context.Context, m *master, c *dapi.Call, args newTokenArgs) (a newTokenAnswer, err error) {
 	if c.Via.Node == "" {
-		a.Token, err = m.newToken(ctx, args.User, args.Receipt, args.Context)
+		a.Token, err = m.newToken(ctx, args)
 	} else {
 		a.Token, err = s.relayedToken(ctx, m, c, args)
 	}

@@ -143,7 +143,11 @@ func (s *Service) askForToken(ctx context.Context, who Identity, authContext jso
 	}
 	ctx, cancel := withAnswerTime(ctx)
 	defer cancel()
-	token, err := a.newToken(ctx, who.User, who.Receipt, authContext)
+	args := newTokenArgs{User: who.User, Receipt: who.Receipt, Context: authContext}
+	if _, isMaster := a.(*master); isMaster || s.masterHasSessions.Load() {
+		args.Session = who.Session
+	}
+	token, err := a.newToken(ctx, args)
 	return token, publicError(err)
 }
 
@@ -166,6 +170,7 @@ func (s *Service) Renew(ctx context.Context, token, receipt string, from netip.A
 	if _, isWazuh := a.(wazuhMaster); !isWazuh {
 		who.Receipt = receipt
 	}
+	who.Session = sessionOf(token)
 	renewed, err := s.askForToken(dapi.WithToken(ctx, token), who, nil)
 	if errors.Is(err, ErrCredentials) {
 		return "", ErrToken

@@ -326,7 +326,7 @@ func TestRunAs_Audits(t *testing.T) {
 		joined := &dapi.Call{Via: dapi.Via{Node: "joined", Address: office}}
 		receipt, err := w.master.checkRelayed(ctx, joined.Via, passwordArgs{"alice", secret, office})
 		check.Must(w.t, err)
-		_, _ = w.master.serveNewToken(ctx, w.master.master(), joined, newTokenArgs{"alice", receipt, json.RawMessage(`{"a": "b"}`)})
+		_, _ = w.master.serveNewToken(ctx, w.master.master(), joined, newTokenArgs{User: "alice", Receipt: receipt, Context: json.RawMessage(`{"a": "b"}`)})
 		if text := read(); !strings.Contains(text, `"192.0.2.1","via":"joined","action":"login","object":"method=run_as","status":403,"code":6004`) {
 			w.t.Errorf("the refusal is missing: %s", text)
 		}

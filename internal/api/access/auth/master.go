@@ -183,20 +183,21 @@ func (m *master) remember(hash, given string) {
 	m.remembered.put(d, time.Now().Add(rememberTime))
 }
 
-func (m *master) newToken(ctx context.Context, name, receipt string, authContext json.RawMessage) (string, error) {
+func (m *master) newToken(ctx context.Context, args newTokenArgs) (string, error) {
 	db, err := m.users.Read(ctx)
 	if err != nil {
 		return "", err
 	}
-	u := userWithPassword(db, name)
-	if u == nil || receipt != receiptOf(u.Hash) {
+	u := userWithPassword(db, args.User)
+	if u == nil || args.Receipt != receiptOf(u.Hash) || len(args.Session) > maxSessionBytes {
 		return "", ErrCredentials
 	}
-	roles, err := rolesFor(db, u, authContext)
+	roles, err := rolesFor(db, u, args.Context)
 	if err != nil {
 		return "", err
 	}
-	c := newClaims(name, roles, authContext, settingsOf(db), time.Now().Unix())
+	c := newClaims(args.User, roles, args.Context, settingsOf(db), time.Now().Unix())
+	c.Session = args.Session
 	return m.issue(ctx, db, u, c)
 }
 
@@ -282,7 +283,7 @@ func areSameRoles(a, b []int) bool {
 func isRevoked(db *userdb.Snapshot, c claims) bool {
 	u := db.User(c.User)
 	switch {
-	case u == nil, c.isEndedBy(db.RevokedUntil(u, c.Roles, c.RunAs)):
+	case u == nil, db.HasEnded(c.Session), c.isEndedBy(db.RevokedUntil(u, c.Roles, c.RunAs)):
 		return true
 	case userdb.IsPerson(u.Name) != (c.SignedOn != 0):
 		return true

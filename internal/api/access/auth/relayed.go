@@ -98,13 +98,13 @@ func (s *Service) checkRelayed(ctx context.Context, via dapi.Via, args passwordA
 // there, or a valid token of the same user to renew.
 func (s *Service) relayedToken(ctx context.Context, m *master, c *dapi.Call, args newTokenArgs) (string, error) {
 	if c.User == args.User && args.Context == nil {
-		return m.newToken(ctx, args.User, args.Receipt, nil)
+		return m.newToken(ctx, args)
 	}
 	client, ok := s.relayed.redeem(c.Via.Node, args.Receipt)
 	if !ok {
 		return "", ErrCredentials
 	}
-	token, err := m.newToken(ctx, args.User, args.Receipt, args.Context)
+	token, err := m.newToken(ctx, args)
 	if entry, ok := loginEntry(args.User, client, err); ok && args.Context != nil {
 		entry.Object = audit.RunAs
 		s.AuditRelayed(c.Via, entry)

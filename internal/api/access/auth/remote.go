@@ -26,6 +26,7 @@ type (
 		User    string          `json:"user" required:"true"`
 		Receipt string          `json:"receipt,omitempty"`
 		Context json.RawMessage `json:"auth_context,omitempty"`
+		Session string          `json:"session,omitempty"` // only for a master with featureSessions
 	}
 	newTokenAnswer struct {
 		Token string `json:"token,omitempty"` // empty if the user is gone or has a new password
@@ -56,8 +57,8 @@ func (m testudoMaster) askPassword(ctx context.Context, args passwordArgs) (stri
 	return a.Receipt, err
 }
 
-func (m testudoMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
-	a, err := call[newTokenAnswer](ctx, m.calls, moduleOwn, "new_token", newTokenArgs{user, receipt, authContext})
+func (m testudoMaster) newToken(ctx context.Context, args newTokenArgs) (string, error) {
+	a, err := call[newTokenAnswer](ctx, m.calls, moduleOwn, "new_token", args)
 	if err == nil && a.Token == "" {
 		err = ErrCredentials
 	}

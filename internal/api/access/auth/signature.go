@@ -97,6 +97,11 @@ func (k *signingKey) verify(token string, client netip.Addr) (claims, error) {
 	if !ok || time.Now().Unix() >= t.Expires {
 		return claims{}, ErrToken
 	}
+	return k.verifySignature(token, t, client)
+}
+
+// verifySignature is like verify, for a parsed token that may have expired.
+func (k *signingKey) verifySignature(token string, t parsedToken, client netip.Addr) (claims, error) {
 	id := digestOf(token)
 	good, known := k.recall(id)
 	if !known {

@@ -199,6 +199,7 @@ func (m *master) admit(ctx context.Context, p person) (signOnAnswer, error) {
 	c := newClaims(a.User, roles, nil, settingsOf(db), time.Now().Unix())
 	c.RunAs = true
 	c.SignedOn = c.NotBefore
+	c.Session = rand.Text()
 	a.Token, err = m.issue(ctx, db, db.User(a.User), c)
 	return a, err
 }

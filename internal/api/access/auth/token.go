@@ -157,6 +157,13 @@ func (v *verdicts) expire() {
 	v.epoch++
 }
 
+// forget drops the verdict on a token, also for LastKnown.
+func (v *verdicts) forget(token string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.good.remove(digestOf(token))
+}
+
 // settle caches the master's answer to the token check q and wakes the callers that wait
 // for it. If the master couldn't be asked, the previous verdict stays in the cache for
 // LastKnown.

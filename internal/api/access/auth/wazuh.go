@@ -78,15 +78,15 @@ func (m wazuhMaster) checkPassword(ctx context.Context, user, password string, _
 
 // newToken signs a token that is valid from the second in the receipt. The receipt is empty
 // for a renewal, whose token is valid from now.
-func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authContext json.RawMessage) (string, error) {
+func (m wazuhMaster) newToken(ctx context.Context, args newTokenArgs) (string, error) {
 	second := time.Now().Unix()
-	if receipt != "" {
+	if args.Receipt != "" {
 		var err error
-		if second, err = strconv.ParseInt(receipt, 10, 64); err != nil {
+		if second, err = strconv.ParseInt(args.Receipt, 10, 64); err != nil {
 			return "", ErrCredentials // the receipt is from a previous master that ran Testudo
 		}
 	}
-	roles, err := m.roles(ctx, user, authContext)
+	roles, err := m.roles(ctx, args.User, args.Context)
 	if err != nil {
 		return "", err
 	}
@@ -98,7 +98,7 @@ func (m wazuhMaster) newToken(ctx context.Context, user, receipt string, authCon
 	if err != nil {
 		return "", err
 	}
-	return key.sign(newClaims(user, roles, authContext, set, second))
+	return key.sign(newClaims(args.User, roles, args.Context, set, second))
 }
 
 func (m wazuhMaster) roles(ctx context.Context, user string, authContext json.RawMessage) ([]int, error) {

@@ -51,7 +51,7 @@ func ParseClaim(text string) (Claim, error) {
 
 // hasRule reports whether item is the claim's security rule.
 func (c Claim) hasRule(item Item) bool {
-	rule, err := rbac.ParseRule(item.Rule)
+	rule, err := rbac.ParseStoredRule(item.Rule)
 	return err == nil && bytes.Equal(rule.JSON(), c.rule)
 }
 

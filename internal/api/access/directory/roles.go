@@ -3,10 +3,11 @@ package directory
 import (
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
+	"math"
 	"slices"
 
+	"testudo/internal/api/access/userdb"
 	"testudo/internal/api/call/rbac"
 )
 
@@ -72,63 +73,53 @@ func (d *Directory) RemoveRole(ctx context.Context, role Item) error {
 	return nil
 }
 
-// administrator is the ID of the default role that may do everything.
-const administrator = 1
+// The functions below predict the master's refusal of a change (see userdb.ErrExceeds), so that a
+// change of several steps isn't begun. A Wazuh master refuses nothing itself.
 
-// ErrExceeds means that a change would hand out a right that the caller may lack.
-var ErrExceeds = errors.New("you can't give rights that you don't have")
+// CheckUser returns userdb.ErrExceeds unless a caller with the permissions own may create, change
+// or take over a user like u.
+func (d *Directory) CheckUser(ctx context.Context, own rbac.Permissions, u Item) error {
+	db, err := d.readableRoles(ctx, own.Mode())
+	if err != nil {
+		return err
+	}
+	hasHiddenRole := slices.ContainsFunc(u.Roles, func(id int) bool { return db.Roles[id] == nil })
+	if hasHiddenRole && !db.IsAdministrator(own) {
+		return fmt.Errorf("%w; you may not read what these roles allow", userdb.ErrExceeds)
+	}
+	return db.CheckUser(own, &userdb.User{RunAs: u.RunAs, Roles: u.Roles})
+}
 
-// CheckGrant returns ErrExceeds unless a caller with the permissions own may hand out the
-// policies. A caller with all rights of the role administrator may hand out any.
+// CheckGrant is like CheckUser, for a new role with these policies.
 func (d *Directory) CheckGrant(ctx context.Context, own rbac.Permissions, policies []rbac.Policy) error {
-	return d.exemptAdministrator(ctx, own, checkCovered(own, policies))
-}
-
-// CheckRoles is like CheckGrant, for all roles that a user is to have. Taking a role away needs
-// the check too, because that role may deny something.
-func (d *Directory) CheckRoles(ctx context.Context, own rbac.Permissions, roles []int) error {
-	return d.exemptAdministrator(ctx, own, d.checkCovers(ctx, own, roles))
-}
-
-// exemptAdministrator returns err, or nil if err is ErrExceeds and own has all rights of the role administrator.
-func (d *Directory) exemptAdministrator(ctx context.Context, own rbac.Permissions, err error) error {
-	if errors.Is(err, ErrExceeds) && d.checkCovers(ctx, own, []int{administrator}) == nil {
-		return nil
-	}
-	return err
-}
-
-// CheckTakeover is like CheckRoles, for a caller who is to learn a user's password.
-func (d *Directory) CheckTakeover(ctx context.Context, own rbac.Permissions, u Item) error {
-	if u.RunAs { // the user can claim further roles
-		return d.checkCovers(ctx, own, []int{administrator})
-	}
-	return d.CheckRoles(ctx, own, u.Roles)
-}
-
-func (d *Directory) checkCovers(ctx context.Context, own rbac.Permissions, roles []int) error {
-	policies, err := d.Policies(ctx, Item{Roles: roles})
+	db, err := d.readableRoles(ctx, own.Mode())
 	if err != nil {
 		return err
 	}
-	hasHiddenRole := slices.ContainsFunc(roles, func(id int) bool { return withID(d.Roles, id).Policies == nil })
-	if hasHiddenRole || slices.ContainsFunc(policies, Policy.IsHidden) {
-		return fmt.Errorf("%w, and you may not read what these roles allow", ErrExceeds)
-	}
-	parsed := make([]rbac.Policy, len(policies))
+	role := &userdb.Role{ID: math.MaxInt}
 	for i, p := range policies {
-		parsed[i] = p.parsed()
+		id := math.MaxInt - i
+		db.Policies[id] = &userdb.Definition{JSON: p.JSON()}
+		role.Policies = append(role.Policies, id)
 	}
-	return checkCovered(own, parsed)
+	db.Roles[role.ID] = role
+	return db.CheckUser(own, &userdb.User{Roles: []int{role.ID}})
 }
 
-func checkCovered(own rbac.Permissions, policies []rbac.Policy) error {
-	granted, err := rbac.Merge(own.Mode(), policies)
+// readableRoles returns the policies that the caller may read, and the roles that have no others.
+func (d *Directory) readableRoles(ctx context.Context, mode rbac.Mode) (*userdb.Snapshot, error) {
+	policies, err := d.allPolicies(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := own.Covers(granted); err != nil {
-		return fmt.Errorf("%w: %w", ErrExceeds, err)
+	db := &userdb.Snapshot{Settings: userdb.Settings{Mode: mode}, Roles: map[int]*userdb.Role{}, Policies: map[int]*userdb.Definition{}}
+	for _, p := range policies {
+		db.Policies[p.ID] = &userdb.Definition{JSON: p.Policy.parsed().JSON()}
 	}
-	return nil
+	for _, role := range d.Roles {
+		if !slices.ContainsFunc(role.Policies, func(id int) bool { return db.Policies[id] == nil }) {
+			db.Roles[role.ID] = &userdb.Role{ID: role.ID, Policies: role.Policies}
+		}
+	}
+	return db, nil
 }

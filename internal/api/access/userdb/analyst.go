@@ -3,8 +3,6 @@ package userdb
 import (
 	"context"
 	"slices"
-
-	"testudo/internal/api/call/rbac"
 )
 
 const (
@@ -19,28 +17,13 @@ const (
 
 var triageDefinition = allow("alert:triage", "agent:id:* agent:group:*")
 
-// analyst returns a role that has the policies of readonly, and works on the inbox. See also keyPolicies.
+// analyst returns a role that has the policies of readonly, and works on the inbox.
 func (s *Snapshot) analyst() (*Role, *Definition) {
 	policies := append(slices.Clone(s.Roles[readonly].Policies), analystID)
 	role := &Role{ID: analystID, Name: analystName, Policies: policies}
 	policy := &Definition{ID: analystID, Name: triagePolicy, JSON: triageDefinition}
 	return role, policy
 }
-
-// keyPolicies returns policies that deny agents' keys, unless a role other than analyst grants agent:read
-// for the agent. The policies aren't stored, so they also apply to the databases of earlier releases.
-func keyPolicies(ofOtherRoles []rbac.Policy) []rbac.Policy {
-	policies := []rbac.Policy{{Actions: []string{rbac.ReadKey}, Resources: []string{"agent:id:*"}, Effect: "deny"}}
-	for _, p := range ofOtherRoles {
-		if slices.Contains(p.Actions, "agent:read") {
-			p.Actions = []string{rbac.ReadKey}
-			policies = append(policies, p)
-		}
-	}
-	return policies
-}
-
-func (r *Role) isAnalyst() bool { return r.ID == analystID && r.Name == analystName }
 
 // lacksAnalyst reports whether the role is absent, and no other role or policy has its ids or names.
 func (s *Snapshot) lacksAnalyst() bool {

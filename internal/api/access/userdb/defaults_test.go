@@ -65,6 +65,9 @@ func TestPermissions_Recorded(t *testing.T) {
 		}
 		checked++
 		want := result.Object{{Name: "rbac_mode", Value: []byte(`"white"`)}}
+		if l.Role == readonly || db.Roles[l.Role].Name == "agents_readonly" { // unlike in Wazuh 4, they read no keys
+			want = append(want, result.Member{Name: rbac.ReadKey, Value: []byte(`{"agent:id:*": "deny"}`)})
+		}
 		for _, action := range l.Answer {
 			var pairs [][2]string
 			check.Must(t, json.Unmarshal(action.Value, &pairs))

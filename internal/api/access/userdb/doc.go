@@ -3,11 +3,12 @@
 // text.
 //
 // Readers get an immutable [Snapshot] from [Store.Read]. Every write goes through
-// [Store.Update], which also revokes the tokens that the change affects.
+// [Store.Update], which also revokes the tokens that the change affects. escalation.go says who
+// may make which change.
 //
 // Both files have Wazuh's format, and other processes may write to them at any time.
-// The database therefore keeps SQLite's rollback journal, and has only two tables that
-// Wazuh lacks and ignores: revocation times in microseconds, and the names of removed people.
+// The database therefore keeps SQLite's rollback journal, and adds only tables that
+// Wazuh ignores: revocation times in microseconds, ended sessions, confirmed rules, and the names of removed people.
 // A restore takes these tables back too, and so frees the names that people have taken since the backup.
 //
 // An elected master also keeps both files and the tokens' key in the ledger: records.go has

@@ -37,10 +37,18 @@ func (a Account) key() string {
 func (u *User) IsFrom(issuer string) bool { return strings.HasPrefix(u.Hash, issuerKey(issuer)) }
 
 // LastRoles returns the roles that a person's last login has found.
-func (s *Snapshot) LastRoles(a Account) (roles []int) {
+func (s *Snapshot) LastRoles(a Account) []int {
 	u := s.Person(a)
 	if u == nil {
 		return nil
+	}
+	return u.heldRoles()
+}
+
+// heldRoles returns a user's linked roles, or the roles of a person's last login.
+func (u *User) heldRoles() (roles []int) {
+	if !IsPerson(u.Name) {
+		return u.Roles
 	}
 	_, list, _ := strings.Cut(u.Hash, ",")
 	for text := range strings.SplitSeq(list, ",") {
@@ -57,7 +65,7 @@ func (s *Snapshot) UsesClaims(names []string) bool {
 		if len(d.Roles) == 0 || id < FirstID {
 			continue
 		}
-		if rule, err := rbac.ParseRule(d.JSON); err == nil && slices.ContainsFunc(names, rule.Mentions) {
+		if rule, err := rbac.ParseStoredRule(d.JSON); err == nil && slices.ContainsFunc(names, rule.Mentions) {
 			return true
 		}
 	}

@@ -20,6 +20,7 @@ import (
 //	revoked-user/ID, revoked-role/ID            an entry with the time of the revocation
 //	revoked-run_as/0                            the same, for all run_as tokens
 //	removed-people/ID                           an entry with a reserved name and its account
+//	ended-sessions/ID                           an entry with a session, its user and its expiry
 //	files/NAME                                  the content of a file in Dir
 //
 // A reader ignores other keys and unknown fields. The next id of a kind follows from the
@@ -27,6 +28,7 @@ import (
 const (
 	revokedPrefix = "revoked-"
 	removedKind   = "removed-people"
+	endedKind     = "ended-sessions"
 	filePrefix    = "files/"
 )
 
@@ -45,6 +47,8 @@ type entry struct {
 	Rules      []int  `json:"rules,omitempty"`
 	Definition string `json:"definition,omitempty"` // kept as text, so that its formatting is preserved
 	Until      int64  `json:"until,omitempty"`      // microseconds since 1970
+	User       int    `json:"user,omitempty"`
+	Confirmed  string `json:"confirmed,omitempty"` // see confirmedTable
 }
 
 // records maps each record's key to its value.
@@ -65,7 +69,7 @@ func (s *Snapshot) records() records {
 	}
 	for _, k := range []Kind{Policies, Rules} {
 		for id, d := range s.definitions(k) {
-			add(string(k), id, entry{Name: d.Name, Created: cmp.Or(d.created, unknownCreation), Definition: string(d.JSON)})
+			add(string(k), id, entry{Name: d.Name, Created: cmp.Or(d.created, unknownCreation), Definition: string(d.JSON), Confirmed: d.confirmed})
 		}
 	}
 	for who, at := range s.revoked {
@@ -73,6 +77,9 @@ func (s *Snapshot) records() records {
 	}
 	for name, p := range s.removed {
 		add(removedKind, p.id, entry{Name: name, Hash: p.account})
+	}
+	for session, e := range s.ended {
+		add(endedKind, e.id, entry{Name: session, User: e.user, Until: e.expires.UnixMicro()})
 	}
 	return all
 }
@@ -111,7 +118,7 @@ func (s *Snapshot) addRecord(r ledger.Record) error {
 	scope, isRevocation := strings.CutPrefix(kind, revokedPrefix)
 	isRevocation = isRevocation && slices.Contains([]string{scopeUser, scopeRole, scopeRunAs}, scope)
 	k := Kind(kind)
-	if !isRevocation && !slices.Contains([]Kind{Users, Roles, Policies, Rules, removedKind}, k) {
+	if !isRevocation && !slices.Contains([]Kind{Users, Roles, Policies, Rules, removedKind, endedKind}, k) {
 		return nil
 	}
 	var e entry
@@ -124,6 +131,8 @@ func (s *Snapshot) addRecord(r ledger.Record) error {
 		s.revoked[subject{scope, id}] = time.UnixMicro(e.Until)
 	case k == removedKind:
 		s.removed[e.Name] = removedPerson{id, e.Hash}
+	case k == endedKind:
+		s.ended[e.Name] = endedSession{id, e.User, time.UnixMicro(e.Until)}
 	case k == Users:
 		s.Users[id] = &User{ID: id, Name: e.Name, Hash: e.Hash, RunAs: e.RunAs, Roles: e.Roles, created: e.Created}
 		s.byName[e.Name] = s.Users[id]
@@ -132,7 +141,7 @@ func (s *Snapshot) addRecord(r ledger.Record) error {
 	case !json.Valid([]byte(e.Definition)):
 		return errors.New("the definition isn't JSON")
 	default:
-		s.definitions(k)[id] = &Definition{ID: id, Name: e.Name, JSON: []byte(e.Definition), created: e.Created}
+		s.definitions(k)[id] = &Definition{ID: id, Name: e.Name, JSON: []byte(e.Definition), created: e.Created, confirmed: e.Confirmed}
 	}
 	return nil
 }

@@ -19,11 +19,7 @@ type removedPerson struct {
 }
 
 func (s *Snapshot) loadRemoved(c *sqlitedb.Conn) error {
-	columns, err := sqlitedb.Columns(c, removedTable)
-	if err != nil || columns == nil {
-		return err
-	}
-	return sqlitedb.Select(c, "SELECT name, id, account FROM "+removedTable, func(row *sqlitedb.Stmt) error {
+	return selectOptional(c, removedTable, "name, id, account", func(row *sqlitedb.Stmt) error {
 		s.removed[row.ColumnText(0)] = removedPerson{row.ColumnInt(1), row.ColumnText(2)}
 		return nil
 	})

@@ -21,8 +21,8 @@ const (
 	scopeRunAs = "run_as"
 )
 
-// exactTimes creates our table of revocation times in microseconds, the only table that
-// Wazuh lacks. With Wazuh's whole seconds alone, a token issued just after a logout in the
+// exactTimes creates our table of revocation times in microseconds.
+// With Wazuh's whole seconds alone, a token issued just after a logout in the
 // same second would be rejected.
 const exactTimes = `CREATE TABLE IF NOT EXISTS testudo_revocations (
 	scope TEXT NOT NULL, id INTEGER NOT NULL, microseconds INTEGER NOT NULL, PRIMARY KEY (scope, id))`
@@ -48,13 +48,10 @@ func (s *Snapshot) RevokedUntil(u *User, roles []int, runAs bool) time.Time {
 // revocation covers its whole second.
 func (s *Snapshot) loadRevocations(c *sqlitedb.Conn) error {
 	exact := map[subject]time.Time{}
-	columns, err := sqlitedb.Columns(c, "testudo_revocations")
-	if err == nil && columns != nil {
-		err = sqlitedb.Select(c, "SELECT scope, id, microseconds FROM testudo_revocations", func(row *sqlitedb.Stmt) error {
-			exact[subject{row.ColumnText(0), row.ColumnInt(1)}] = time.UnixMicro(row.ColumnInt64(2))
-			return nil
-		})
-	}
+	err := selectOptional(c, "testudo_revocations", "scope, id, microseconds", func(row *sqlitedb.Stmt) error {
+		exact[subject{row.ColumnText(0), row.ColumnInt(1)}] = time.UnixMicro(row.ColumnInt64(2))
+		return nil
+	})
 	if err != nil {
 		return err
 	}

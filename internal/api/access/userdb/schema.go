@@ -101,10 +101,25 @@ func load(c *sqlitedb.Conn) (*Snapshot, error) {
 	if err == nil {
 		err = s.loadRemoved(c)
 	}
+	if err == nil {
+		err = s.loadEnded(c)
+	}
+	if err == nil {
+		err = s.loadConfirmed(c)
+	}
 	if sqlitedb.IsStatementError(err) { // a table or a column is missing
 		err = fmt.Errorf("%w: %s", sqlitedb.ErrDamaged, sqlitedb.Text(err))
 	}
 	return s, err
+}
+
+// selectOptional reads one of the tables that Wazuh lacks, if it exists.
+func selectOptional(c *sqlitedb.Conn, table, columns string, each func(*sqlitedb.Stmt) error) error {
+	existing, err := sqlitedb.Columns(c, table)
+	if err != nil || existing == nil {
+		return err
+	}
+	return sqlitedb.Select(c, "SELECT "+columns+" FROM "+table, each)
 }
 
 // loadObjects reads the users, roles, policies and rules, and their links.
@@ -204,6 +219,24 @@ func (s *Snapshot) save(tx *Tx) error {
 					return err
 				}
 			}
+		}
+	}
+	return s.saveAdditions(tx)
+}
+
+// saveAdditions writes what Wazuh's tables have no place for, and the revocations.
+func (s *Snapshot) saveAdditions(tx *Tx) error {
+	for id, rule := range s.Rules {
+		if rule.confirmed == "" {
+			continue
+		}
+		if err := tx.insertConfirmed(id, rule.confirmed); err != nil {
+			return err
+		}
+	}
+	for session, e := range s.ended {
+		if err := tx.insertEnded(session, e); err != nil {
+			return err
 		}
 	}
 	for name, p := range s.removed {

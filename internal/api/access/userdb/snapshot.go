@@ -53,7 +53,8 @@ type Definition struct {
 	JSON  json.RawMessage
 	Roles []int // role ids, in ascending order
 
-	created string
+	created   string
+	confirmed string // of a rule: the digest in confirmedTable, or ""
 }
 
 // Snapshot is the content of the database and the settings at one moment. It is shared,
@@ -71,12 +72,14 @@ type Snapshot struct {
 	byName  map[string]*User
 	revoked map[subject]time.Time    // tokens issued up to this time are invalid
 	removed map[string]removedPerson // by name
+	ended   map[string]endedSession  // by session
 }
 
 func newSnapshot() *Snapshot {
 	return &Snapshot{
 		Users: map[int]*User{}, Roles: map[int]*Role{}, Policies: map[int]*Definition{}, Rules: map[int]*Definition{},
 		byName: map[string]*User{}, revoked: map[subject]time.Time{}, removed: map[string]removedPerson{},
+		ended: map[string]endedSession{},
 	}
 }
 
@@ -124,7 +127,7 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 			continue
 		}
 		// Wazuh may have stored a rule beyond our limits. Such a rule grants nothing.
-		if rule, err := rbac.ParseRule(d.JSON); err == nil && rule.Matches(context) {
+		if rule, err := rbac.ParseStoredRule(d.JSON); err == nil && rule.Matches(context) {
 			roles = append(roles, d.Roles...)
 		}
 	}
@@ -136,15 +139,15 @@ func (s *Snapshot) RolesFor(u *User, context *rbac.Context) []int {
 // settings. It skips roles that don't exist. The error is errcode.BadResources. It decodes
 // each policy, so callers should cache the result until Version changes.
 func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
-	var policies, ofOtherRoles []rbac.Policy
-	isAnalyst := false
+	var policies []rbac.Policy
+	var keys keyAccess
 	size := 0
 	for _, id := range roles {
 		role := s.Roles[id]
 		if role == nil {
 			continue
 		}
-		isAnalyst = isAnalyst || role.isAnalyst()
+		first := len(policies)
 		for _, id := range role.Policies {
 			if size += len(s.Policies[id].JSON); size > maxPolicyBytes {
 				return rbac.Permissions{}, errcode.New(errcode.BadResources, "the policies are too large")
@@ -154,13 +157,8 @@ func (s *Snapshot) Permissions(roles []int) (rbac.Permissions, error) {
 				return rbac.Permissions{}, errcode.Wrap(errcode.BadResources, nil, err)
 			}
 			policies = append(policies, p)
-			if !role.isAnalyst() {
-				ofOtherRoles = append(ofOtherRoles, p)
-			}
 		}
+		keys.addRole(s.Settings.Mode, role, policies[first:])
 	}
-	if isAnalyst {
-		policies = append(keyPolicies(ofOtherRoles), policies...)
-	}
-	return rbac.Merge(s.Settings.Mode, policies)
+	return rbac.Merge(s.Settings.Mode, append(keys.defaults(), policies...))
 }

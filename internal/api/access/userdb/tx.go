@@ -39,6 +39,16 @@ type Tx struct {
 	lastRemoved int  // the id that reserveName has used last, or 0
 }
 
+// Content returns the content with the transaction's changes so far.
+func (tx *Tx) Content() (*Snapshot, error) {
+	s, err := load(tx.c)
+	if err != nil {
+		return nil, err
+	}
+	s.Settings = tx.Before.Settings
+	return s, nil
+}
+
 // AddUser adds a user without roles and returns its id.
 func (tx *Tx) AddUser(name, hash string) (int, error) {
 	id, err := tx.add(Users, func(id int) error { return tx.insertUser(&User{ID: id, Name: name, Hash: hash}) })
@@ -55,7 +65,11 @@ func (tx *Tx) AddRole(name string) (int, error) {
 
 // AddDefinition adds a policy or a rule, given as validated JSON, and returns its id.
 func (tx *Tx) AddDefinition(k Kind, name string, definition []byte) (int, error) {
-	return tx.add(k, func(id int) error { return tx.insertDefinition(k, &Definition{ID: id, Name: name, JSON: definition}) })
+	id, err := tx.add(k, func(id int) error { return tx.insertDefinition(k, &Definition{ID: id, Name: name, JSON: definition}) })
+	if err != nil {
+		return 0, err
+	}
+	return id, tx.confirm(k, id, definition)
 }
 
 // add checks the limits, and calls insert with the next id.
@@ -139,15 +153,16 @@ func (tx *Tx) Redefine(k Kind, id int, name string, definition []byte) error {
 		return ErrNotFound
 	case id < FirstID:
 		return ErrReserved
-	case definition == nil:
-		definition = old.JSON
 	case len(definition) > len(old.JSON):
 		if err := tx.checkSize(); err != nil {
 			return err
 		}
 	}
 	update := fmt.Sprintf("UPDATE %s SET name = ?, %s = ? WHERE id = ?", k, k.Singular())
-	if err := tx.change(update, cmp.Or(name, old.Name), string(definition), id); err != nil {
+	if err := tx.change(update, cmp.Or(name, old.Name), cmp.Or(string(definition), string(old.JSON)), id); err != nil {
+		return err
+	}
+	if err := tx.confirm(k, id, definition); err != nil {
 		return err
 	}
 	return tx.revoke(scopeRole, old.Roles...)

@@ -17,6 +17,9 @@ func (p Permissions) AllowsAll(action, kind string) bool {
 	return all
 }
 
+// IsUnlimited reports whether every action is allowed on every resource, as for a local program.
+func (p Permissions) IsUnlimited() bool { return p.Covers(All()) == nil }
+
 // AllowsAny reports whether the action may be allowed on some resource. It is a quick
 // check: true doesn't prove that any resource is allowed.
 func (p Permissions) AllowsAny(action string) bool {

@@ -20,6 +20,9 @@ type Policy struct {
 	Effect    string   `json:"effect"` // only "allow" allows
 }
 
+// Allows reports whether the policy allows its actions. Otherwise it denies them.
+func (p Policy) Allows() bool { return p.Effect == "allow" }
+
 // The patterns that a new policy must match. As in Wazuh, they tolerate a final newline.
 var (
 	validAction   = lazyregexp.New(`^[a-zA-Z_-]+:[a-zA-Z_-]+\n?$`)

@@ -133,7 +133,7 @@ func TestRule_Recorded(t *testing.T) {
 		if got := ruleMatches(t, string(d.Rule), string(d.Context)); got != decode[struct{ Match bool }](t, d.Answer).Match {
 			t.Errorf("%s on %s: got %t, recorded %s", d.Rule, d.Context, got, d.Answer)
 		}
-		if rule, _ := ParseRule(d.Rule); string(rule.JSON()) != string(d.Rule) {
+		if rule, _ := ParseStoredRule(d.Rule); string(rule.JSON()) != string(d.Rule) {
 			t.Errorf("%s is stored as %s", d.Rule, rule.JSON())
 		}
 	}

@@ -4,11 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
-	"testudo/internal/analysis/pattern/pcre"
 	"testudo/internal/api/call/result"
 	"testudo/internal/installation/errcode"
 )
@@ -23,11 +21,29 @@ const (
 
 // Rule is a security rule: a condition on the authorization context of a run_as login
 // (docs/reference/access.md#rules-for-run_as). It is safe for concurrent use.
-type Rule struct{ root value }
+type Rule struct {
+	root     value
+	patterns []Pattern
+}
 
-// ParseRule decodes a rule. Any JSON object within the limits is accepted; one without a
-// known operator never matches. The error is errcode.BadSecurityRule.
+// ParseRule is like ParseStoredRule, but also refuses a rule with a malformed pattern.
 func ParseRule(data []byte) (*Rule, error) {
+	r, err := ParseStoredRule(data)
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range r.patterns {
+		if p.IsMalformed {
+			reason := fmt.Sprintf("the pattern %.80q is malformed; write r'EXPRESSION' with a valid regular expression", p.Text)
+			return nil, errcode.New(errcode.BadSecurityRule, reason)
+		}
+	}
+	return r, nil
+}
+
+// ParseStoredRule decodes a rule. Any JSON object within the limits is accepted; one without a
+// known operator never matches. The error is errcode.BadSecurityRule.
+func ParseStoredRule(data []byte) (*Rule, error) {
 	root, err := parseObject(data, maxRuleBytes)
 	if err != nil {
 		return nil, errcode.New(errcode.BadSecurityRule, err.Error())
@@ -38,9 +54,13 @@ func ParseRule(data []byte) (*Rule, error) {
 	if len(root.appendJSON(nil)) > maxRuleBytes {
 		return nil, errcode.New(errcode.BadSecurityRule, "it is too large after escaping")
 	}
-	root.compile()
-	return &Rule{root}, nil
+	r := &Rule{root: root}
+	r.compile(&r.root, false)
+	return r, nil
 }
+
+// Patterns returns the regular expressions in the rule.
+func (r *Rule) Patterns() []Pattern { return slices.Clone(r.patterns) }
 
 // JSON encodes the rule as Wazuh does. The database detects duplicates by this text.
 func (r *Rule) JSON() json.RawMessage { return r.root.appendJSON(nil) }
@@ -72,44 +92,15 @@ func parseObject(data []byte, maxBytes int) (value, error) {
 	return root, nil
 }
 
-// pattern is a compiled regular expression of a rule.
-type pattern struct {
-	match func(text string) (matched bool, steps int, gaveUp bool)
-	cost  int // steps charged in advance for each byte of text
-}
-
-// compile compiles the strings of the form r'…' in v, at any depth. An invalid
-// expression remains plain text.
-func (v *value) compile() {
-	for i := range v.keys {
-		v.keys[i].compile()
-	}
-	for i := range v.items {
-		v.items[i].compile()
-	}
-	if v.kind != stringKind || !strings.HasPrefix(v.text, "r'") {
-		return
-	}
-	// Like Wazuh, drop the last two characters (normally "$'") and anchor only the start.
-	characters := []rune(v.text[2:])
-	source := string(characters[:max(0, len(characters)-2)])
-	anchored, cost := `\A(?:`+source+`)`, 1+len(source)/16
-	if _, err := regexp.Compile(source); err == nil {
-		if re, err := regexp.Compile(anchored); err == nil {
-			v.regex = &pattern{func(text string) (bool, int, bool) { return re.MatchString(text), 0, false }, cost}
-		}
-	} else if _, err := pcre.Compile(source); err == nil { // fall back to PCRE for look-around and back references
-		if re, err := pcre.Compile(anchored); err == nil {
-			try := func(text string) (bool, int, bool) { return re.Try(text, nil) }
-			v.regex = &pattern{try, 16 * cost}
-		}
-	}
-}
-
 // Matches reports whether the rule matches the context. A rule that can't be evaluated
 // doesn't match, even if the failure is below a NOT. Evaluation fails on a list of mixed
 // types, on a regular expression applied to a non-string, and after maxRuleSteps steps.
+// A malformed pattern matches nothing. Below a NOT that would admit everybody, so the rule then
+// matches nothing.
 func (r *Rule) Matches(c *Context) bool {
+	if slices.ContainsFunc(r.patterns, func(p Pattern) bool { return p.IsMalformed && p.IsNegated }) {
+		return false
+	}
 	e := evaluation{context: c.root, steps: maxRuleSteps}
 	return e.rule(r.root) && !e.failed
 }

@@ -10,7 +10,7 @@ import (
 
 func ruleMatches(t *testing.T, rule, context string) bool {
 	t.Helper()
-	r, err := ParseRule([]byte(rule))
+	r, err := ParseStoredRule([]byte(rule))
 	if err != nil {
 		t.Fatalf("%.80s: %v", rule, err)
 	}
@@ -38,11 +38,22 @@ func TestRule_Matches(t *testing.T) {
 		{"an empty list fits only an empty list", `{"MATCH": {"g": []}}`, `{"g": ["a"]}`, false},
 		{"objects in a list", `{"FIND": {"role": "dba"}}`, `{"teams": [{"role": "dev"}, {"role": "dba"}]}`, true},
 		{"an expression is anchored at the start", `{"MATCH": {"u": "r'x|min$'"}}`, `{"u": "admin"}`, false},
-		{"an expression isn't anchored at the end", `{"MATCH": {"u": "r'^admin$'"}}`, `{"u": "administrator"}`, true},
+		{"an expression is anchored at the end", `{"MATCH": {"u": "r'admin'"}}`, `{"u": "administrator"}`, false},
+		{"the last letter counts", `{"MATCH": {"u": "r'admin'"}}`, `{"u": "admin"}`, true},
+		{"a final line break counts", `{"MATCH": {"u": "r'(?!x)admin$'"}}`, `{"u": "admin\n"}`, false},
+		{"each alternative is anchored", `{"MATCH": {"u": "r'ops|sec'"}}`, `{"u": ["ops-guests", "infosec", "se"]}`, false},
+		{"a longer alternative", `{"MATCH": {"u": "r'ops|ops-lead'"}}`, `{"u": "ops-lead"}`, true},
+		{"a longer alternative in PCRE", `{"MATCH": {"u": "r'(?!x)ops|ops-lead'"}}`, `{"u": "ops-lead"}`, true},
+		{"a name is anchored", `{"FIND": {"r'group|team'": "ops"}}`, `{"groups_wanted": "ops"}`, false},
+		{"a name matches", `{"FIND": {"r'group|team'": "ops"}}`, `{"team": "ops"}`, true},
+		{"an unclosed expression matches nothing", `{"MATCH": {"u": "r'^adm"}}`, `{"u": ["adm", "alice", "r'^adm"]}`, false},
+		{"a malformed expression spares other operands", `{"OR": [{"MATCH": {"u": "r'"}}, {"MATCH": {"u": "a"}}]}`, `{"u": "a"}`, true},
+		{"NOT doesn't invert a malformed expression", `{"NOT": {"MATCH": {"u": "r'^guest"}}}`, `{"u": "guest"}`, false},
+		{"NOT doesn't invert a malformed name", `{"NOT": [{"FIND": {"r'(u'": "guest"}}]}`, `{"u": "guest"}`, false},
 		{"a doubled dollar anchors the end", `{"MATCH": {"u": "r'^admin$$'"}}`, `{"u": "administrator"}`, false},
 		{"look-ahead", `{"MATCH": {"u": "r'^(?!guest).*$'"}}`, `{"u": "ann"}`, true},
 		{"look-ahead refuses", `{"MATCH": {"u": "r'^(?!guest).*$'"}}`, `{"u": "guest"}`, false},
-		{"an invalid expression is text", `{"MATCH": {"u": "r'a)|(b$'"}}`, `{"u": "b"}`, false},
+		{"an invalid expression matches nothing", `{"MATCH": {"u": "r'a)|(b$'"}}`, `{"u": "b"}`, false},
 		{"operators are alternatives", `{"MATCH": {"a": 1}, "FIND": {"b": 2}}`, `{"b": 2}`, true},
 		{"NOT ends the search", `{"NOT": {"MATCH": {"b": 2}}, "FIND": {"b": 2}}`, `{"b": 2}`, false},
 		{"NOT doesn't invert a failure", `{"NOT": {"FIND": {"a": "b"}}}`, `{"c": [1, "x"]}`, false},
@@ -63,7 +74,9 @@ func TestRule_Matches(t *testing.T) {
 func TestParseRule_Refused(t *testing.T) {
 	deep := strings.Repeat(`{"NOT": `, maxRuleDepth) + "{}" + strings.Repeat("}", maxRuleDepth)
 	large := func(n int) string { return `{"a": "` + strings.Repeat("x", n) + `"}` }
-	for _, text := range []string{"", "[]", "null", `{"MATCH": `, deep, large(maxRuleBytes), `{"MATCH": {"__callable__": {}}}`} {
+	for _, text := range []string{"", "[]", "null", `{"MATCH": `, deep, large(maxRuleBytes), `{"MATCH": {"__callable__": {}}}`,
+		`{"MATCH": {"u": "r'^adm"}}`, `{"MATCH": {"u": ["r'"]}}`, `{"NOT": {"FIND": {"r'a)|(b'": 1}}}`,
+	} {
 		if _, err := ParseRule([]byte(text)); !errcode.Has(err, errcode.BadSecurityRule) {
 			t.Errorf("rule %.40s: %v", text, err)
 		}
@@ -71,6 +84,17 @@ func TestParseRule_Refused(t *testing.T) {
 	for _, text := range []string{"", "[]", deep, large(maxContextBytes)} {
 		if _, err := ParseContext([]byte(text)); !errcode.Has(err, errcode.BodyNotJSON) {
 			t.Errorf("context %.40s: %v", text, err)
+		}
+	}
+}
+
+func TestPattern_HasNewMeaning(t *testing.T) {
+	for text, want := range map[string]bool{
+		"r'^admin$'": true, "r'ops|sec'": true, "r'ops|sec$$'": true, `r'a\.*'`: true, "r'(?!x)a$'": true,
+		"r'^admin$$'": false, "r'^el.*$'": false, "r'adm.*'": false, "r'^(ops|sec)$$'": false,
+	} {
+		if got := (Pattern{Text: text}).HasNewMeaning(); got != want {
+			t.Errorf("%s: got %t", text, got)
 		}
 	}
 }

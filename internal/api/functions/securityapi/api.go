@@ -33,12 +33,15 @@ const (
 // API implements the functions. On a worker it has no database, and only the catalogue
 // functions work.
 type API struct {
-	users  *userdb.Store
-	hasher *password.Hasher
+	users      *userdb.Store
+	hasher     *password.Hasher
+	tokenRoles TokenRoles
 }
 
 // New returns the API of a master. A worker passes nil for both arguments.
-func New(users *userdb.Store, hasher *password.Hasher) *API { return &API{users, hasher} }
+func New(users *userdb.Store, hasher *password.Hasher) *API {
+	return &API{users, hasher, func(context.Context) ([][]int, error) { return nil, nil }}
+}
 
 // Functions returns the functions to register with the distributed API.
 func (a *API) Functions() []dapi.Function {
@@ -82,10 +85,10 @@ func onMaster[A any](a *API, name string, needed []dapi.Permission, run func(con
 // changeOne calls change, which modifies one object and returns its id, and answers with
 // the changed object. If the change is refused, subject becomes a failed item, with the
 // error code from refusals.
-func (a *API) changeOne(ctx context.Context, r *result.Affected, k *kind, subject result.ID, refusals codes,
+func (a *API) changeOne(ctx context.Context, c *dapi.Call, r *result.Affected, k *kind, subject result.ID, refusals codes,
 	change func(*userdb.Tx) (int, error)) (result.Result, error) {
 	var id int
-	after, err := a.users.Update(ctx, func(tx *userdb.Tx) (err error) {
+	after, err := a.update(ctx, c, func(tx *userdb.Tx) (err error) {
 		id, err = change(tx)
 		return err
 	})
@@ -128,10 +131,13 @@ type settingsArgs struct {
 }
 
 // updateSettings replaces the settings; a setting that isn't given returns to its default.
-func (a *API) updateSettings(ctx context.Context, _ *dapi.Call, args settingsArgs) (result.Result, error) {
+func (a *API) updateSettings(ctx context.Context, c *dapi.Call, args settingsArgs) (result.Result, error) {
 	settings := userdb.DefaultSettings()
 	if len(args.Settings) == 0 || json.Unmarshal(args.Settings.JSON(), &settings) != nil {
 		return nil, errcode.New(errcode.SecurityConfig, "expected auth_token_exp_timeout in seconds, rbac_mode, or both")
+	}
+	if err := a.checkMode(ctx, c, settings.Mode); err != nil {
+		return nil, err
 	}
 	if err := a.users.SetSettings(ctx, settings); err != nil {
 		return nil, err

@@ -30,6 +30,7 @@ type fixture struct {
 func newFixture(t *testing.T) *fixture {
 	store := userdb.New(userdb.Config{
 		Home:        t.TempDir(),
+		AddsAnalyst: true,
 		NewPassword: func(_ context.Context, user string) (string, string, error) { return user, "secret-hash", nil },
 	})
 	t.Cleanup(store.Close)
@@ -181,6 +182,8 @@ func TestRolesPoliciesAndRules(t *testing.T) {
 		step{"add_rule", "{'name':'same','rule':{'FIND':{'username':'elastic'}}}", "0 [] 4005['same']"},
 		step{"add_rule", "{'name':'code','rule':{'MATCH':{'__callable__':{}}}}", "0 [] 4003['code']"},
 		step{"update_rule", "{'rule_id':'100','rule':{'OR':[]}}", "1 [{'id':100,'name':'ops','rule':{'OR':[]},'roles':[]}]"},
+		step{"add_rule", `{'name':'open','rule':{'MATCH':{'team':'r\u0027^op'}}}`, "0 [] 4003['open']"},
+		step{"update_rule", `{'rule_id':'100','rule':{'MATCH':{'r\u0027(\u0027':'ops'}}}`, "0 [] 4003[100]"},
 		step{"update_rule", "{'rule_id':'101','name':'x'}", "0 [] 4022[101]"},
 	)
 }

@@ -86,7 +86,7 @@ func (a *API) link(ctx context.Context, c *dapi.Call, rel relation, named, membe
 	if err != nil {
 		return nil, err
 	}
-	return a.relink(ctx, rel, owner, func(tx *userdb.Tx, r *result.Affected) error {
+	return a.relink(ctx, c, rel, owner, func(tx *userdb.Tx, r *result.Affected) error {
 		chosen, err := permit(c, actionUpdate, rel.member, members, tx.Before)
 		if err != nil {
 			return err
@@ -112,7 +112,7 @@ func (a *API) unlink(ctx context.Context, c *dapi.Call, rel relation, named, mem
 	if err != nil {
 		return nil, err
 	}
-	return a.relink(ctx, rel, owner, func(tx *userdb.Tx, r *result.Affected) error {
+	return a.relink(ctx, c, rel, owner, func(tx *userdb.Tx, r *result.Affected) error {
 		chosen, err := permit(c, actionDelete, rel.member, members, tx.Before)
 		if err != nil {
 			return err
@@ -135,9 +135,9 @@ func (a *API) unlink(ctx context.Context, c *dapi.Call, rel relation, named, mem
 
 // relink runs change in a transaction. The result's total is the number of changed links,
 // and its only item is the owner.
-func (a *API) relink(ctx context.Context, rel relation, owner objectID, change func(*userdb.Tx, *result.Affected) error) (result.Result, error) {
+func (a *API) relink(ctx context.Context, c *dapi.Call, rel relation, owner objectID, change func(*userdb.Tx, *result.Affected) error) (result.Result, error) {
 	r := &result.Affected{}
-	after, err := a.users.Update(ctx, func(tx *userdb.Tx) error { return change(tx, r) })
+	after, err := a.update(ctx, c, func(tx *userdb.Tx) error { return change(tx, r) })
 	if err != nil {
 		return nil, err
 	}

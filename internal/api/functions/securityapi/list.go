@@ -111,7 +111,7 @@ func (a *API) delete(ctx context.Context, c *dapi.Call, k *kind, named idList) (
 		r.AllMsg = "Users were successfully deleted"
 	}
 	refusals := codes{userdb.ErrNotFound: k.absent, userdb.ErrReserved: k.reserved}
-	_, err := a.users.Update(ctx, func(tx *userdb.Tx) error {
+	_, err := a.update(ctx, c, func(tx *userdb.Tx) error {
 		chosen, err := permit(c, actionDelete, k, named, tx.Before)
 		if err != nil {
 			return err

@@ -19,11 +19,11 @@ func messages(noun, verb string) *result.Affected {
 
 // addOne runs add, which creates an object. "taken" is the error code to report if the
 // object already exists.
-func (a *API) addOne(ctx context.Context, r *result.Affected, k *kind, n name, taken errcode.Code, add func(*userdb.Tx) (int, error)) (result.Result, error) {
+func (a *API) addOne(ctx context.Context, c *dapi.Call, r *result.Affected, k *kind, n name, taken errcode.Code, add func(*userdb.Tx) (int, error)) (result.Result, error) {
 	if n == "" {
 		return nil, &dapi.ArgumentError{Function: module, Reason: "the new " + k.one + " has no name"}
 	}
-	return a.changeOne(ctx, r, k, result.TextID(string(n)), codes{userdb.ErrExists: taken}, add)
+	return a.changeOne(ctx, c, r, k, result.TextID(string(n)), codes{userdb.ErrExists: taken}, add)
 }
 
 // updateCodes returns the error codes for a refused update. "taken" is the code to report
@@ -36,8 +36,8 @@ type roleArgs struct {
 	Name name `json:"name"`
 }
 
-func (a *API) addRole(ctx context.Context, _ *dapi.Call, args roleArgs) (result.Result, error) {
-	return a.addOne(ctx, messages("Role", "created"), roles, args.Name, errcode.NameOrRuleTaken, func(tx *userdb.Tx) (int, error) {
+func (a *API) addRole(ctx context.Context, c *dapi.Call, args roleArgs) (result.Result, error) {
+	return a.addOne(ctx, c, messages("Role", "created"), roles, args.Name, errcode.NameOrRuleTaken, func(tx *userdb.Tx) (int, error) {
 		return tx.AddRole(string(args.Name))
 	})
 }
@@ -56,7 +56,7 @@ func (a *API) updateRole(ctx context.Context, c *dapi.Call, args updateRoleArgs)
 		return nil, errcode.New(errcode.EmptyUpdate, nil)
 	}
 	refusals := updateCodes(roles, errcode.NameOrRuleTaken)
-	return a.changeOne(ctx, messages("Role", "updated"), roles, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
+	return a.changeOne(ctx, c, messages("Role", "updated"), roles, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
 		return id.number(), tx.RenameRole(id.number(), string(args.Name))
 	})
 }
@@ -105,12 +105,12 @@ type updateRuleArgs struct {
 	ruleArgs
 }
 
-func (a *API) addPolicy(ctx context.Context, _ *dapi.Call, args policyArgs) (result.Result, error) {
-	return a.addDefinition(ctx, policyDefinitions, args.Name, args.Policy)
+func (a *API) addPolicy(ctx context.Context, c *dapi.Call, args policyArgs) (result.Result, error) {
+	return a.addDefinition(ctx, c, policyDefinitions, args.Name, args.Policy)
 }
 
-func (a *API) addRule(ctx context.Context, _ *dapi.Call, args ruleArgs) (result.Result, error) {
-	return a.addDefinition(ctx, ruleDefinitions, args.Name, args.Rule)
+func (a *API) addRule(ctx context.Context, c *dapi.Call, args ruleArgs) (result.Result, error) {
+	return a.addDefinition(ctx, c, ruleDefinitions, args.Name, args.Rule)
 }
 
 func (a *API) updatePolicy(ctx context.Context, c *dapi.Call, args updatePolicyArgs) (result.Result, error) {
@@ -121,9 +121,9 @@ func (a *API) updateRule(ctx context.Context, c *dapi.Call, args updateRuleArgs)
 	return a.updateDefinition(ctx, c, ruleDefinitions, args.ID, args.Name, args.Rule)
 }
 
-func (a *API) addDefinition(ctx context.Context, d definitionKind, n name, data []byte) (result.Result, error) {
+func (a *API) addDefinition(ctx context.Context, c *dapi.Call, d definitionKind, n name, data []byte) (result.Result, error) {
 	text, invalid := d.normalise(data)
-	return a.addOne(ctx, messages(d.noun, "created"), d.kind, n, d.takenOnAdd, func(tx *userdb.Tx) (int, error) {
+	return a.addOne(ctx, c, messages(d.noun, "created"), d.kind, n, d.takenOnAdd, func(tx *userdb.Tx) (int, error) {
 		if invalid != nil {
 			return 0, invalid
 		}
@@ -144,7 +144,7 @@ func (a *API) updateDefinition(ctx context.Context, c *dapi.Call, d definitionKi
 		data, invalid = d.normalise(data)
 	}
 	refusals := updateCodes(d.kind, d.takenOnUpdate)
-	return a.changeOne(ctx, messages(d.noun, "updated"), d.kind, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
+	return a.changeOne(ctx, c, messages(d.noun, "updated"), d.kind, id.failed(), refusals, func(tx *userdb.Tx) (int, error) {
 		// Report invalid JSON only for an existing object that isn't reserved. Otherwise
 		// let Redefine report its error, which takes precedence.
 		if invalid != nil && id.number() >= userdb.FirstID && tx.Before.Has(d.Kind, id.number()) {

@@ -31,7 +31,7 @@ type createUserArgs struct {
 	Password string `json:"password" required:"true"`
 }
 
-func (a *API) createUser(ctx context.Context, _ *dapi.Call, args createUserArgs) (result.Result, error) {
+func (a *API) createUser(ctx context.Context, c *dapi.Call, args createUserArgs) (result.Result, error) {
 	if userdb.IsPerson(string(args.Name)) {
 		return nil, errcode.New(errcode.UserSignsOn, nil)
 	}
@@ -40,7 +40,7 @@ func (a *API) createUser(ctx context.Context, _ *dapi.Call, args createUserArgs)
 		return nil, err
 	}
 	r := &result.Affected{AllMsg: "User was successfully created", NoneMsg: "User could not be created"}
-	return a.addOne(ctx, r, users, args.Name, errcode.UserNotCreated, func(tx *userdb.Tx) (int, error) {
+	return a.addOne(ctx, c, r, users, args.Name, errcode.UserNotCreated, func(tx *userdb.Tx) (int, error) {
 		return tx.AddUser(string(args.Name), hash)
 	})
 }
@@ -64,7 +64,7 @@ func (a *API) updateUser(ctx context.Context, c *dapi.Call, args updateUserArgs)
 		return nil, err
 	}
 	r := &result.Affected{AllMsg: "User was successfully updated", NoneMsg: "User could not be updated"}
-	return a.changeOne(ctx, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
+	return a.changeOne(ctx, c, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
 		if name := cmp.Or(args.Caller, c.User); name != "" && id.number() < userdb.FirstID {
 			if caller := tx.Before.User(name); caller == nil || caller.ID >= userdb.FirstID {
 				return 0, errcode.New(errcode.UserIsProtected, nil)
@@ -79,7 +79,7 @@ type runAsArgs struct {
 	Allow json.RawMessage `json:"allow_run_as"`
 }
 
-func (a *API) editRunAs(ctx context.Context, _ *dapi.Call, args runAsArgs) (result.Result, error) {
+func (a *API) editRunAs(ctx context.Context, c *dapi.Call, args runAsArgs) (result.Result, error) {
 	id, err := args.ID.one(users)
 	if err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func (a *API) editRunAs(ctx context.Context, _ *dapi.Call, args runAsArgs) (resu
 		r.Fail(errcode.New(errcode.BadRunAs, nil), id.failed())
 		return r, nil
 	}
-	return a.changeOne(ctx, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
+	return a.changeOne(ctx, c, r, users, id.failed(), codes{userdb.ErrNotFound: users.absent}, func(tx *userdb.Tx) (int, error) {
 		return id.number(), tx.SetRunAs(id.number(), allow)
 	})
 }

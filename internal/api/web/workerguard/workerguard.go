@@ -69,7 +69,7 @@ const (
 // logins lists the functions that need no token. They apply their own limits.
 var logins = []string{
 	"testudo.auth.check_password", "testudo.auth.check_token", "testudo.auth.get_page_secret", newToken,
-	"testudo.auth.get_sign_on", "testudo.auth.sign_on", "testudo.auth.renew_sign_on",
+	"testudo.auth.get_sign_on", "testudo.auth.sign_on", "testudo.auth.renew_sign_on", "testudo.auth.end_session",
 }
 
 // uiCall describes a function that the web UI calls with a token, and that no operation of the API
