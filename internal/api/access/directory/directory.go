@@ -16,7 +16,6 @@ import (
 	"testudo/internal/api/access/audit"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/contract"
-	"testudo/internal/installation/errcode"
 )
 
 // Item is a user, a role, a policy or a security rule, as the API's functions return them.
@@ -206,14 +205,14 @@ func (d *Directory) ManagesUsers(ctx context.Context, roles []string) (bool, err
 	return slices.ContainsFunc(policies, manages), err
 }
 
-// Add adds a user with the given roles. If the caller may not give them, it removes the user again.
+// Add adds a user with the given roles. If it can't give them, it removes the user again.
 func (d *Directory) Add(ctx context.Context, name, password string, roles []int) (Item, error) {
 	added, err := d.addOne(ctx, "create_user", Args{"username": name, "password": password})
 	if err != nil {
 		return Item{}, err
 	}
 	err = d.setRoles(ctx, &added, roles)
-	if errcode.Has(err, errcode.PermissionDenied) && d.Remove(ctx, added) == nil {
+	if err != nil && d.Remove(ctx, added) == nil {
 		return Item{}, err
 	}
 	if err != nil {
