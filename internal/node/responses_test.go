@@ -118,7 +118,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	// Configure the responses while the node is running, so that it has to reload them.
 	sections := noteCommand + "<global><white_list>10.0.0.0/8</white_list></global>"
 	for i, location := range []string{"server", "local", "defined-agent", "all"} {
-		sections += fmt.Sprintf(`<active-response><command>note</command><location>%s</location><agent_id>002</agent_id>
+		sections += fmt.Sprintf(`<active-response><command>note</command><location>%s</location><agent_id>001, 002</agent_id>
 <rules_id>100100</rules_id><timeout>%d</timeout></active-response>`, location, i+1)
 	}
 	s.appendConf(m.cfg, sections)
@@ -143,7 +143,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 		alert = strings.TrimSpace(regexp.MustCompile(`.*192\.0\.2\.7.*\n`).FindString(contentOf(m.cfg, "logs/alerts/alerts.json")))
 		return alert != ""
 	})
-	for _, name := range []string{"note2", "note4"} {
+	for _, name := range []string{"note2", "note3", "note4"} {
 		want := `{"version":1,"origin":{"name":"m","module":"wazuh-analysisd"},"command":"` + name + `","parameters":{"extra_args":[],"alert":` + alert + "}}"
 		if got := s.nextCommand(ofVictim); got != want {
 			t.Errorf("the agent got\n%s\nwant\n%s", got, want)
@@ -155,7 +155,7 @@ func TestResponses_FromEventToCommand(t *testing.T) {
 	check.Eventually(t, "the master's program has run and been undone", func() bool { return contentOf(m.cfg, "actions") == "add\ndelete\n" })
 	check.Eventually(t, "the metrics count the responses", func() bool {
 		v := metricValues(m)
-		return v[`responses_total{result="sent"}`] == "5" && v[`responses_total{result="white_listed"}`] == "4" &&
+		return v[`responses_total{result="sent"}`] == "6" && v[`responses_total{result="white_listed"}`] == "4" &&
 			v[`responses_total{result="failed"}`] == "0" && v[`execd_commands_total{result="undone"}`] == "1"
 	})
 }

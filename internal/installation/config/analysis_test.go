@@ -25,7 +25,7 @@ func TestAnalysis_EveryOption(t *testing.T) {
 			`<rotate_interval>1h</rotate_interval><max_output_size>2M</max_output_size><custom_alert_output>$RULEID</custom_alert_output>`+
 			`<limits><eps><maximum>500</maximum></eps></limits></global>`,
 		`<alerts><log_alert_level>3</log_alert_level><email_alert_level>12</email_alert_level></alerts>`,
-		`<global><white_list>10.0.0.0/8</white_list></global>`,
+		`<global><white_list>10.0.0.0/8, 192.0.2.4</white_list></global>`,
 		`<ruleset><rule_dir>lost</rule_dir></ruleset>`,
 		`<ruleset><decoder_dir>ruleset/decoders</decoder_dir><decoder_dir pattern="_dec">etc/decoders</decoder_dir>`+
 			`<rule_include>one.xml</rule_include><decoder_include>etc/x.xml</decoder_include>`+
@@ -35,7 +35,7 @@ func TestAnalysis_EveryOption(t *testing.T) {
 	want := defaultAnalysis()
 	want.JSONAlerts, want.TextArchives, want.JSONArchives = false, true, true
 	want.StatsLevel, want.MemorySize = 0, 2048
-	want.WhiteList = []string{"127.0.0.1", "^localhost$", "10.0.0.0/8"}
+	want.WhiteList = []string{"127.0.0.1", "^localhost$", "10.0.0.0/8", "192.0.2.4"}
 	want.RotateInterval, want.MaxOutputSize, want.CustomAlertOutput = time.Hour, 2<<20, "$RULEID"
 	want.EPS = EPSLimit{Maximum: 500, Timeframe: 10}
 	want.LogAlertLevel, want.EmailAlertLevel = 3, 12
@@ -89,8 +89,6 @@ func TestAnalysis_Problems(t *testing.T) {
 			"warning: active-response.timeout: (1305): Timeout not allowed for command: 'drop'."},
 		{"response with a unit", response("<location>all</location><timeout>0m</timeout>"),
 			`warning: active-response.timeout: "0m" is not a whole number; it counts as 0`},
-		{"response at two places", response("<location>local,Server</location>"), ""},
-		{"response at no agent and here", response("<location>server defined-agent</location>"), "error: active-response.agent_id: is missing; the location defined-agent needs it"},
 		{"group for all", response("<location>all</location><agent_group>web</agent_group>"),
 			"error: active-response.location: must be defined-group, because there is an <agent_group>"},
 		{"no group", response("<location>defined-group</location>"), "error: active-response.agent_group: is missing; the location defined-group needs it"},
@@ -102,7 +100,16 @@ func TestAnalysis_Problems(t *testing.T) {
 		{"response at the manager's id", response("<location>defined-agent</location><agent_id>000</agent_id>"),
 			"warning: active-response.agent_id: (1306): Invalid agent ID. Use location=server to run AR on the manager."},
 		{"rules without commas", response("<location>all</location><rules_id>1, 2 3,x,4</rules_id>"),
-			"warning: active-response.rules_id: must be numbers separated by commas; only [1 2] count"},
+			`error: active-response.rules_id: must be rule IDs separated by commas, such as 5710, 5712; "x" isn't one`},
+		{"a range of rules", response("<location>all</location><rules_id>5710-5720</rules_id>"),
+			`error: active-response.rules_id: must be rule IDs separated by commas, such as 5710, 5712; "5710-5720" isn't one`},
+		{"several agents", response("<location>defined-agent</location><agent_id>004,7\n 012</agent_id>"), ""},
+		{"an agent's name", response("<location>defined-agent</location><agent_id>004, web-1</agent_id>"),
+			`error: active-response.agent_id: must be agent IDs separated by commas, such as 001, 002; "web-1" isn't one`},
+		{"the manager among agents", response("<location>defined-agent</location><agent_id>004, 000</agent_id>"),
+			"error: active-response.agent_id: 000 is the manager; give it a response of its own with the location server"},
+		{"two locations", response("<location>local, server</location>"),
+			`error: active-response.location: must be one location, not "local, server"; write an <active-response> for each`},
 		{"program elsewhere", "<command><name>drop</name><executable>../x</executable></command>" + strings.TrimPrefix(response("<location>all</location>"), command),
 			`warning: active-response.command: the response is ignored: "../x" is not a file in active-response/bin`},
 		{"separator in a command", "<command><name>drop</name><executable>a - b</executable></command>" + strings.TrimPrefix(response("<location>all</location>"), command),

@@ -46,9 +46,7 @@ func (d *daemonReader) analysisGlobal(section *ossecxml.Element) {
 	for _, option := range section.Children {
 		switch option.Name {
 		case "white_list":
-			if text := strings.TrimSpace(option.Text); text != "" {
-				a.WhiteList = append(a.WhiteList, text)
-			}
+			a.WhiteList = append(a.WhiteList, splitNames(option.Text)...) // no address or host name has a comma or a space
 		case "limits":
 			for _, limit := range option.Children {
 				if limit.Name == "eps" {

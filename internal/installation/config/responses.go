@@ -86,6 +86,9 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 	}
 	r := last(*responses)
 	locations := responseLocations(r.Location)
+	isForAgents := slices.Contains(locations, "defined-agent")
+	agents, badAgent := parseIDs(r.AgentID)
+	_, badRule := parseIDs(r.RulesID)
 	switch {
 	case onlyExecd:
 	case r.Command == "" || r.Location == "":
@@ -94,21 +97,26 @@ func (d *daemonReader) activeResponse(section *ossecxml.Element) {
 		}
 	case locations == nil:
 		d.errorf(section.Line, "active-response.location", "must be local, server, defined-agent, defined-group or all, not %.32q", r.Location)
+	case len(locations) > 1 && len(splitNames(r.Location)) > 1:
+		d.errorf(section.Line, "active-response.location", "must be one location, not %.32q; write an <active-response> for each", r.Location)
 	case r.AgentGroup != "" && !slices.Equal(locations, []string{"defined-group"}): // ignoring it would reach other agents
 		d.errorf(section.Line, "active-response.location", "must be defined-group, because there is an <agent_group>")
 	case slices.Contains(locations, "defined-group") && len(r.AgentGroups()) == 0:
 		d.errorf(section.Line, "active-response.agent_group", "is missing; the location defined-group needs it")
 	case slices.ContainsFunc(r.AgentGroups(), func(name string) bool { return agent.CheckGroupName(name) != nil }):
 		d.errorf(section.Line, "active-response.agent_group", "must be names separated by commas; %v", agent.ErrGroupName)
-	case slices.Contains(locations, "defined-agent") && r.AgentID == "":
+	case isForAgents && len(splitNames(r.AgentID)) == 0:
 		d.errorf(section.Line, "active-response.agent_id", "is missing; the location defined-agent needs it")
-	case slices.Contains(locations, "defined-agent") && r.Agent() == 0:
+	case isForAgents && badAgent != "":
+		d.errorf(section.Line, "active-response.agent_id", "must be agent IDs separated by commas, such as 001, 002; %.32q isn't one", badAgent)
+	case isForAgents && slices.Equal(agents, []int{0}):
 		d.warnf(section.Line, "active-response.agent_id", "(1306): Invalid agent ID. Use location=server to run AR on the manager.")
+	case isForAgents && slices.Contains(agents, 0):
+		d.errorf(section.Line, "active-response.agent_id", "000 is the manager; give it a response of its own with the location server")
+	case badRule != "":
+		d.errorf(section.Line, "active-response.rules_id", "must be rule IDs separated by commas, such as 5710, 5712; %.32q isn't one", badRule)
 	default:
 		r.Locations, r.Line = locations, section.Line
-		if len(r.RuleIDs()) < len(strings.FieldsFunc(r.RulesID, func(r rune) bool { return r == ',' || r <= ' ' })) {
-			d.warnf(section.Line, "active-response.rules_id", "must be numbers separated by commas; only %v count", r.RuleIDs())
-		}
 		return
 	}
 	*responses = (*responses)[:len(*responses)-1]
@@ -184,31 +192,32 @@ func (a *Analysis) Command(name string) (command ResponseCommand, ok bool) {
 	return command, false
 }
 
-// Agent returns the number in <agent_id>, or 0 if there is none.
-func (r *ActiveResponse) Agent() int {
-	id, _ := parseDigits(leadingDigits(r.AgentID))
-	return int(id)
+// Agents returns the IDs in <agent_id>.
+func (r *ActiveResponse) Agents() []int {
+	ids, _ := parseIDs(r.AgentID)
+	return ids
 }
 
 // AgentGroups returns the names in <agent_group>.
-func (r *ActiveResponse) AgentGroups() []string {
-	return strings.FieldsFunc(r.AgentGroup, func(r rune) bool { return r == ',' || r <= ' ' })
+func (r *ActiveResponse) AgentGroups() []string { return splitNames(r.AgentGroup) }
+
+// RuleIDs returns the IDs in <rules_id>.
+func (r *ActiveResponse) RuleIDs() []int {
+	ids, _ := parseIDs(r.RulesID)
+	return ids
 }
 
-// RuleIDs returns the ids in <rules_id>. As in Wazuh, the list ends before the first
-// entry that doesn't start with a digit.
-func (r *ActiveResponse) RuleIDs() (ids []int) {
-	for entry := range strings.SplitSeq(r.RulesID, ",") {
-		if entry = strings.TrimSpace(entry); entry == "" {
-			continue
-		}
-		id, err := parseDigits(leadingDigits(entry))
+// parseIDs returns the distinct numbers in a list, and its first entry that isn't a number.
+func parseIDs(text string) (ids []int, invalid string) {
+	for _, entry := range splitNames(text) {
+		id, err := parseDigits(entry)
 		if err != nil {
-			break
+			invalid = cmp.Or(invalid, entry)
+		} else if !slices.Contains(ids, int(id)) {
+			ids = append(ids, int(id))
 		}
-		ids = append(ids, int(id))
 	}
-	return ids
+	return ids, invalid
 }
 
 func leadingDigits(text string) string {

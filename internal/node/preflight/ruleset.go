@@ -134,9 +134,15 @@ func responseTargets(cfg *config.Config) (problems []config.Problem) {
 				warn("%v", firewall.ErrNotRunning)
 			}
 		case "defined-agent":
-			found := false
-			if _, err := keyadmin.Each(cfg.Home, func(k agent.Key) { found = found || int(k.ID) == r.Agent() }); err == nil && !found {
-				warn("there is no agent %03d; correct <agent_id>", r.Agent())
+			missing := r.Agents()
+			_, err := keyadmin.Each(cfg.Home, func(k agent.Key) {
+				missing = slices.DeleteFunc(missing, func(id int) bool { return id == int(k.ID) })
+			})
+			if err != nil {
+				continue
+			}
+			for _, id := range missing {
+				warn("there is no agent %03d; correct <agent_id>", id)
 			}
 		case "defined-group":
 			for _, group := range r.AgentGroups() {

@@ -39,8 +39,8 @@ type agentRow struct {
 	Status  string `json:"connection_status"`
 }
 
-// deliver sends or queues a command. If <location> names several places, only one is used,
-// as in Wazuh: the first that matches in the switch below.
+// deliver sends or queues a command. If a word in <location> contains several keywords, only one
+// counts, as in Wazuh: the first that matches in the switch below.
 func (r *Responder) deliver(ctx context.Context, m *message, a *Alert) error {
 	switch {
 	case len(m.json) > maxMessage:
@@ -51,7 +51,10 @@ func (r *Responder) deliver(ctx context.Context, m *message, a *Alert) error {
 	case m.isForMany():
 		return enqueue(r.broadcasts, m)
 	case m.at(definedAgent):
-		return r.toAgent(ctx, m, m.Agent(), true)
+		for _, id := range m.Agents() { // one agent's failure must not keep the command from the others
+			r.failIf(m.name, r.toAgent(ctx, m, id, true))
+		}
+		return nil
 	}
 	id, err := strconv.Atoi(a.Event.AgentID)
 	if err != nil {

@@ -51,8 +51,10 @@ func (c Command) Permitted(ctx context.Context, a *config.Analysis, db agentlabe
 		case d.at(all):
 			return c.Agents, true, nil
 		case d.at(definedAgent):
-			isTarget[d.Agent()] = true
-			isDefined = isDefined || slices.Equal(c.Agents, []int{d.Agent()})
+			for _, id := range d.Agents() {
+				isTarget[id] = true
+				isDefined = isDefined || slices.Equal(c.Agents, []int{id})
+			}
 		case d.at(definedGroup):
 			isDefined = true
 			for agent, err := range agentsOf(ctx, db, d) {

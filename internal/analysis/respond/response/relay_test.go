@@ -49,6 +49,28 @@ func TestRespond_AgentOfAnotherNode(t *testing.T) {
 	}
 }
 
+// Each agent of the list gets the command, wherever it is, and although another one doesn't exist.
+func TestRespond_SeveralDefinedAgents(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := nodeWith("Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5", "Wazuh v4.7.5")
+		n.agents[2].Node = "there"
+		response := at(definedAgent)
+		response.AgentID = "077, 001 3,004,1"
+		r := n.responder(response)
+		var relayed []int
+		r.c.Relay = func(ctx context.Context, c Command) (Relayed, error) {
+			relayed, _, _ = c.Permitted(ctx, r.Settings(), n)
+			return Relayed{Sent: 1}, nil
+		}
+		defer start(t, r)()
+		r.Respond(t.Context(), alertOf("002", "x"))
+		synctest.Wait()
+		if r.Stats() != (Stats{Sent: 3, Failed: 1}) || len(n.sent) != 2 || !cmp.Equal(relayed, []int{3}) {
+			t.Errorf("counters %+v, sent %q, relayed to %v", r.Stats(), n.sent, relayed)
+		}
+	})
+}
+
 func TestForRelay(t *testing.T) {
 	for _, test := range []struct{ name, version, alert, want string }{
 		{"plain", "Wazuh v4.2.5", `{"a":["it's\n",1,{},[]],"b":null}`, `{"a":["it's\n",1,{},[]],"b":null}`},
