@@ -86,7 +86,7 @@ func newAnalysis(
 		Watch: rules.Watch, Replacing: func() bool { return files.tree.IsApplying() || files.settings.IsReplacing() }, Held: files.settings.CheckLoss, ConfFile: cfg.ConfFile,
 		Reload: reloads.read, Loaded: reloads.prepare, MemoryBytes: correlationBytes(cfg), Notifier: b.notifier,
 		SpoolBytes: int64(cfg.Testudo.Spool.Bytes), Stalled: stalled, StartsPaused: b.isWorker() && !b.isAlone(),
-		Retention: b.retention, Index: b.alertIndex, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
+		Losses: b.losses, Retention: b.retention, Index: b.alertIndex, Logins: logins, EventTime: cfg.Testudo.Correlation.EventTime,
 	}
 	if correlation != nil {
 		c.Share, c.IsShared, c.CountsCluster = correlation.share, correlation.isCounted, true
@@ -176,6 +176,13 @@ func (s *analysis) ready() bool { return s.analyser == nil || s.analyser.Running
 func (s *analysis) resume(ctx context.Context) {
 	if s.analyser != nil {
 		s.analyser.Resume(ctx)
+	}
+}
+
+// openReserve lets the stopping inputs store the events in their sockets, even if the spool is full.
+func (s *analysis) openReserve(context.Context) {
+	if s.analyser != nil {
+		s.analyser.Spool().OpenReserve()
 	}
 }
 

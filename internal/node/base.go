@@ -16,6 +16,7 @@ import (
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/installation/ledger"
@@ -42,8 +43,9 @@ type base struct {
 	plan      services.Plan
 	cfg       *config.Config // from plan.Config(); may mark more services as external than options.Config does
 	home      confine.Dir
-	ownTables *ledger.Tables      // the tables that are never replicated
-	clock     *trustedtime.Clock  // for deleting by date
+	ownTables *ledger.Tables     // the tables that are never replicated
+	clock     *trustedtime.Clock // for deleting by date
+	losses    *eventloss.Record
 	notifier  *filewatch.Notifier // nil if files are only polled
 	keys      *keytable.Table
 	holders   *keystore.Holders

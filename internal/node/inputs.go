@@ -63,7 +63,7 @@ func newLocalLogs(b *base, to *analysis) *service {
 		unusable: func(c *config.Config) []config.Problem { return c.LocalFiles.Unusable },
 		build: func(s *service, cfg *config.Config, health *status.Board) {
 			options := localfile.Options{
-				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector,
+				Home: b.home, Files: &cfg.LocalFiles, Submit: to.events.Submit, Previous: collector, Losses: b.losses,
 				Log: b.taskLog("Local logs"), Health: health, Metrics: b.metrics, Notifier: b.notifier,
 			}
 			if to.analyser != nil {
@@ -126,6 +126,7 @@ func (s *syslogPorts) use(b *base, cfg *config.Config, gate *realip.Gate, events
 			Denied:      cfg.Remote.Denied,
 			Proxy:       gate,
 			Sockets:     b.options.Sockets,
+			Losses:      b.losses,
 			Descriptors: b.budget,
 			Suspended:   b.suspendsSyslog,
 			Health:      b.health.Scope(),

@@ -152,7 +152,7 @@ func listenerConfig(b *base) listener.Config {
 		Home: b.home, Keys: b.keys, Address: secure.Address(), TCP: secure.TCP, UDP: secure.UDP, IPv6: secure.IPv6,
 		OvertakeAfter: secure.Overtake, DisconnectedAfter: b.cfg.Agents.DisconnectionTime,
 		VerifyCounters: options.VerifyCounters, CounterFlush: options.CounterFlush,
-		SendQueue: options.SendBuffer, QueueSize: secure.QueueSize, Sockets: b.options.Sockets,
+		SendQueue: options.SendBuffer, QueueSize: secure.QueueSize, Sockets: b.options.Sockets, Losses: b.losses,
 		KeepAlive: net.KeepAliveConfig{
 			Enable: true, Idle: options.KeepAliveIdle, Interval: options.KeepAliveEvery, Count: options.KeepAliveProbes,
 		},

@@ -33,6 +33,7 @@ import (
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/selfrepair"
@@ -60,6 +61,8 @@ type Options struct {
 	Restart func(*config.Config, []config.Problem)
 	// Sockets keeps the ports for agents, enrolment and syslog open during a restart. It may be nil.
 	Sockets *handover.Store
+	// Losses is the home's record of lost events. If it is nil, the node opens that record itself.
+	Losses *eventloss.Record
 	// SetLogLevel is called with the configuration at the start and in each reload. If it is nil,
 	// a new log level needs a restart.
 	SetLogLevel func(*config.Config)
@@ -188,6 +191,7 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	n.add(newLosses(b))
 	n.add(newClock(b))
 	n.add(newDiskWatch(b, n.othersTakeAgents, n.followDisks)) // Late: these use the role and the inputs
 	b.accepted = newAccepted(b, &n.roles)
@@ -332,6 +336,7 @@ func (n *instance) buildEvents(ctx context.Context) (err error) {
 	n.add(newUpgrades(b, n.db, roles))
 	n.syslog, err = newSyslog(b, events)
 	n.add(n.syslog)
+	n.add(atStop("reserve of the spool", n.analysis.openReserve)) // last, so that it runs before the inputs stop
 	return err
 }
 

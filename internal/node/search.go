@@ -17,6 +17,7 @@ import (
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/retentiondelay"
 	"testudo/internal/platform/logging"
 	"testudo/internal/platform/throttle"
@@ -93,10 +94,11 @@ func (s *apiFunctions) addAlertStore(b *base, db *database, agents alertsearch.A
 	s.catalogue = alertcoverage.NewCatalogue(b.cfg.Home, b.cfg.Cluster.NodeName, alertDays)
 	s.catalogue.Clock = b.clock
 	s.catalogue.UseNotifier(b.notifier)
-	if analyses {
-		s.catalogue.Spool = func() (time.Duration, time.Time) {
-			return analysis().Backlog(), analysis().Spool().DamagedAt()
+	s.catalogue.Spool = func() (backlog time.Duration, lost eventloss.Period) {
+		if analyses {
+			backlog = analysis().Backlog()
 		}
+		return backlog, b.losses.Latest()
 	}
 
 	host, _ := os.Hostname() // without it the analysis doesn't start, so no alert has it

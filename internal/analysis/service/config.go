@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/rules/engine"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/status"
@@ -45,6 +46,8 @@ type Config struct {
 
 	// SpoolBytes limits the disk space for waiting events.
 	SpoolBytes int64
+	// Losses learns of lost events and alerts. It may be nil.
+	Losses *eventloss.Record
 	// Retention returns the retention in force. It may be nil.
 	Retention func() config.RetentionSettings
 	// Index gets the rows and words of the records that the workers render. It may be nil.

@@ -89,7 +89,7 @@ func (s *Service) outputOptions(a *config.Analysis, labels output.Labels) output
 		Files: alertwriter.Options{
 			Dir: filepath.Join(s.c.Home, "logs"), RotateInterval: a.RotateInterval, MaxSize: int64(a.MaxOutputSize),
 			MinRotateInterval: a.Options.MinRotate, Log: s.log, Report: s.reportFolder, Metrics: s.c.Metrics, Blocked: &s.behind,
-			Commit: s.spool.Commit, Prepare: s.spool.Prepare, Retention: s.c.Retention, Index: s.c.Index,
+			Commit: s.spool.Commit, Prepare: s.spool.Prepare, Checkpoint: s.spool.Checkpoint, Retention: s.c.Retention, Index: s.c.Index,
 		},
 		Statistics: statistics.Options{
 			Dir: filepath.Join(s.c.Home, "stats"), MaxDiff: a.Options.StatsMaxDiff, MinDiff: a.Options.StatsMinDiff,

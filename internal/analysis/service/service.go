@@ -112,7 +112,7 @@ func New(c Config) (*Service, error) {
 		n = runtime.GOMAXPROCS(0)
 	}
 	s.spool, err = spool.Open(spool.Options{
-		Home: c.Home, MaxBytes: c.SpoolBytes, Blocked: &s.behind, Health: c.Health, Log: s.log,
+		Home: c.Home, MaxBytes: c.SpoolBytes, Blocked: &s.behind, Losses: c.Losses, Health: c.Health, Log: s.log,
 		Workers: n, Sender: senderOf, Worker: func(sender []byte) int { return engine.WorkerOf(sender, n) },
 	})
 	if err != nil {

@@ -1,14 +1,7 @@
 package spool
 
 import (
-	"errors"
-	"io"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
-	"slices"
-	"syscall"
 
 	"testudo/internal/platform/openfile"
 )
@@ -20,8 +13,9 @@ import (
 // switches earlier, at an eighth of its limit.
 const maxCommitFile = 128 << 20
 
-// checkpoint discards all commits whose outputs are written.
-func (s *Spool) checkpoint() error {
+// Checkpoint syncs the output files, and discards all commits whose outputs are written. It writes outputs
+// again if the disk has failed to store them. After an error, the commits stay.
+func (s *Spool) Checkpoint() error {
 	c := &s.commits
 	c.checkpointing.Lock()
 	defer c.checkpointing.Unlock()
@@ -60,6 +54,12 @@ func (s *Spool) switchCommitFiles() error {
 	defer c.mu.Unlock()
 	if c.previous.end == 0 && !c.isPrepared {
 		c.current, c.previous = c.previous, c.current
+		return nil
+	}
+	for _, t := range c.current.targets {
+		if t.open != nil && !openfile.HasName(t.open, t.path) {
+			t.close() // on a full disk, the next commit may need the deleted file's space
+		}
 	}
 	return nil
 }
@@ -70,12 +70,12 @@ func (s *Spool) discardPrevious() error {
 	c := &s.commits
 	c.mu.Lock()
 	hasCommits := c.previous.end > 0
-	sizes := maps.Clone(c.previous.sizes)
+	targets := maps.Clone(c.previous.targets)
 	isRepeated := c.current.hasAllOutputs
 	c.mu.Unlock()
 
-	for path, wanted := range sizes {
-		isWritten, err := s.secureOutput(path, wanted)
+	for _, t := range targets {
+		isWritten, err := s.secure(t)
 		if err != nil {
 			return err
 		}
@@ -92,79 +92,4 @@ func (s *Spool) discardPrevious() error {
 	defer c.mu.Unlock()
 	c.previous.empty()
 	return nil
-}
-
-// secureOutput is like syncOutput, but rewrites the file's outputs first if its last sync has failed.
-// The kernel marks the pages of a failed sync as clean, so another sync alone would skip them.
-// The outputs can still be lost if the node restarts before a sync succeeds, or if their file is being rotated.
-// The caller holds checkpointing.
-func (s *Spool) secureOutput(path string, wanted int64) (isWritten bool, err error) {
-	c := &s.commits
-	if i := slices.Index(c.unsynced, path); i >= 0 {
-		if err := rewriteOutputs(s.o.Home, path); err != nil && !isGone(err) {
-			return false, err
-		}
-		c.unsynced = slices.Delete(c.unsynced, i, i+1)
-	}
-	isWritten, err = syncOutput(path, wanted)
-	if err != nil {
-		c.unsynced = append(c.unsynced, path)
-	}
-	return isWritten, err
-}
-
-// rewriteOutputs writes a file's outputs again, from both commit files. It stops at the end of the
-// file, because the caller of Commit appends the rest.
-func rewriteOutputs(home, path string) error {
-	commits, err := readCommits(os.OpenFile, home)
-	if err != nil {
-		return err
-	}
-	file, err := os.OpenFile(path, os.O_RDWR, 0)
-	if err != nil {
-		return err
-	}
-	defer file.Close()
-	for _, o := range outputsOf(commits) {
-		if filepath.Join(home, o.Path) != filepath.Clean(path) {
-			continue
-		}
-		if err := o.rewrite(file); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// rewrite writes the part of o.Data that lies within the file. It leaves the file alone if somebody
-// has truncated or replaced it.
-func (o Output) rewrite(file *os.File) error {
-	written := make([]byte, len(o.Data))
-	n, err := file.ReadAt(written, o.Offset)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	if !o.matches(written[:n]) {
-		return nil
-	}
-	_, err = file.WriteAt(o.Data[:n], o.Offset)
-	return err
-}
-
-// syncOutput syncs an output file, and reports whether it had the wanted size by then. A file that
-// was deleted or compressed needs nothing more.
-func syncOutput(path string, wanted int64) (isWritten bool, err error) {
-	file, info, err := openfile.Regular(os.OpenFile, path)
-	if isGone(err) {
-		return true, nil
-	} else if err != nil {
-		return false, err
-	}
-	defer file.Close()
-	return info.Size() >= wanted, SyncFile(file)
-}
-
-// isGone reports whether an error means that a path no longer names a regular file.
-func isGone(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || errors.Is(err, openfile.ErrNotRegular)
 }

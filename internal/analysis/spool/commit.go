@@ -13,8 +13,6 @@ import (
 // stays until a checkpoint has synced all its effects.
 type commitLog struct {
 	checkpointing sync.Mutex // lock it before mu
-	// unsynced lists the output files whose last sync has failed. checkpointing guards it.
-	unsynced []string
 
 	mu       sync.Mutex // lock it before Spool.maintaining
 	current  commitFile // gets the commits
@@ -137,10 +135,14 @@ func (c *commitLog) reopenDeleted() (isDeleted bool) {
 }
 
 func (c *commitLog) close() {
+	c.checkpointing.Lock()
+	defer c.checkpointing.Unlock()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.current.close()
-	c.previous.close()
+	for _, f := range []*commitFile{&c.current, &c.previous} {
+		f.close()
+		f.closeTargets()
+	}
 	if c.memory.file != nil {
 		_ = c.memory.file.Close() // every write has reported its own error
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -227,14 +228,22 @@ func TestRecover_Version1(t *testing.T) {
 	}
 }
 
-// A failed sync loses the written outputs of both commit files, which then read as zeros.
+// failSync makes the next sync of the alerts fail, although a sync through any other descriptor succeeds.
+func (a *analyser) failSync() {
+	target := a.commits.current.targets[a.alerts]
+	target.close()
+	target.open = unsyncable(a.t.(*testing.T))
+}
+
+// A failed sync loses the written outputs, which then read as zeros.
 func TestMaintain_RewritesOutputsAfterAFailedSync(t *testing.T) {
 	a := newAnalyser(t, 4<<20)
 	a.add("a 1", "a 2", "a 3")
 	a.analyse(1, true)
 	a.write()
+	a.failSync()
 	aside := a.alerts + ".aside"
-	check.Must(t, os.Rename(a.alerts, aside), os.Symlink("/proc/version", a.alerts)) // a regular file that can't be synced
+	check.Must(t, os.Rename(a.alerts, aside), os.Symlink(a.alerts, a.alerts)) // the repair fails too
 	a.Maintain()
 	if len(a.o.Health.All()) != 1 {
 		t.Fatalf("got the conditions %+v", a.o.Health.All())
@@ -247,7 +256,45 @@ func TestMaintain_RewritesOutputsAfterAFailedSync(t *testing.T) {
 	check.Must(t, os.WriteFile(a.alerts, make([]byte, len("a 1\na 2\n")), 0o640))
 	a.Maintain()
 	a.write()
-	if got := string(a.read(a.alerts)); got != "a 1\na 2\na 3\n" || len(a.o.Health.All()) > 0 {
-		t.Errorf("got %q, and the conditions %+v", got, a.o.Health.All())
+	if got := string(a.read(a.alerts)); got != "a 1\na 2\na 3\n" || len(a.o.Health.All()) > 0 || a.o.Losses.Latest().Until != 0 {
+		t.Errorf("got %q, the conditions %+v, and the loss %v", got, a.o.Health.All(), a.o.Losses.Latest())
+	}
+}
+
+// A file that can no longer be repaired after a failed sync leaves a gap. Without a failure, it doesn't.
+func TestCheckpoint_RecordsWhatItCannotRewrite(t *testing.T) {
+	for name, accident := range map[string]func(path string) error{
+		"compressed": os.Remove,
+		"garbled":    func(path string) error { return os.WriteFile(path, []byte("junk"), 0o640) },
+	} {
+		for _, hasFailed := range []bool{false, true} {
+			a := newAnalyser(t, 4<<20)
+			began := time.Now().UnixMilli()
+			a.add("a 1")
+			a.analyse(1, true)
+			a.write()
+			if hasFailed {
+				a.failSync()
+			}
+			check.Must(t, accident(a.alerts), a.Checkpoint())
+			if lost := a.o.Losses.Latest(); (lost.Until != 0) != hasFailed || lost.From > began {
+				t.Errorf("%s, failed sync: %t: got the loss %v", name, hasFailed, lost)
+			}
+		}
+	}
+}
+
+// After a failed sync, the page cache can have outputs that the disk lacks.
+func TestRecover_WritesOutputsThatSeemComplete(t *testing.T) {
+	a := newAnalyser(t, 4<<20)
+	a.add("a 1")
+	a.analyse(1, true)
+	a.write()
+	old := time.Now().Add(-time.Hour)
+	a.crash(func() { check.Must(t, os.Chtimes(a.alerts, old, old)) })
+	info, err := os.Stat(a.alerts)
+	check.Must(t, err)
+	if got := string(a.read(a.alerts)); got != "a 1\n" || !info.ModTime().After(old) {
+		t.Errorf("got %q, last written at %v", got, info.ModTime())
 	}
 }

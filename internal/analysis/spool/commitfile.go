@@ -49,8 +49,7 @@ type commitFile struct {
 	sum    uint32   // checksum of the last commit
 	unused int      // checkpoints in a row at which most of the file was unused
 
-	// sizes holds the size that each output file has once the commits' outputs are written.
-	sizes map[string]int64
+	targets map[string]*target // the files of the commits' outputs, by path
 	// hasAllOutputs is set once this file has a final commit, which repeats the unwritten outputs of
 	// the other file.
 	hasAllOutputs bool
@@ -91,7 +90,10 @@ func (f *commitFile) write(home string, head []byte, outputs []Output, shouldSyn
 	f.end += int64(size)
 	f.sum = sum
 	for _, o := range outputs {
-		f.sizes[o.Path] = o.Offset + int64(len(o.Data))
+		if f.targets[o.Path] == nil {
+			f.targets[o.Path] = openTarget(o.Path)
+		}
+		f.targets[o.Path].size = o.Offset + int64(len(o.Data))
 	}
 	return nil
 }
@@ -125,14 +127,21 @@ func (f *commitFile) empty() {
 	f.end = 0
 	f.sum = 0
 	f.hasAllOutputs = false
-	clear(f.sizes)
+	f.closeTargets()
+}
+
+func (f *commitFile) closeTargets() {
+	for _, t := range f.targets {
+		t.close()
+	}
+	clear(f.targets)
 }
 
 func (f *commitFile) close() {
 	if f.open != nil {
 		_ = f.open.Close() // every write has reported its own error
 	}
-	*f = commitFile{path: f.path, sizes: f.sizes}
+	*f = commitFile{path: f.path, targets: f.targets}
 }
 
 // commit is a commit that was read from its file.

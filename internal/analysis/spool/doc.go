@@ -52,7 +52,8 @@
 //   - A commit with output follows a sync of the segments, if these hold a new position or part marker.
 //   - Events are marked as finished, and their output is appended, after a sync of the commit.
 //   - A checkpoint discards commits after a sync of their output files and of the segments. It runs once a second,
-//     or when a commit file is full. New commits meanwhile go into the other file.
+//     or when a commit file is full. New commits meanwhile go into the other file. After a failed sync, it writes
+//     the outputs again, and keeps the commits until that succeeds (target.go).
 //   - The first record of an output file follows a sync of its directories.
 //
 // Where an output file is short or has zeros, the next start writes the same bytes again. It does so before

@@ -165,6 +165,9 @@ func (s *Spool) StoreReceived(pacing, ctx context.Context, report func(message [
 			if err := s.add(ctx, message, origin{arrival: arrival, sequence: &in.storing[i], size: size}); err != nil {
 				report(message, err)
 				*size = isFree
+				s.mu.Lock()
+				s.hasLost = true
+				s.mu.Unlock()
 			}
 		}
 	})

@@ -28,8 +28,8 @@ var partSkipped = status.Declaration{
 	Title:    "Part of the event spool was damaged",
 }
 
-// Open reads the spool of a home, and queues the events that aren't finished. It creates no
-// file. It skips and reports the damaged parts of segments. It returns an error if a file
+// Open reads the spool of a home, and queues the events that aren't finished. It creates none
+// of the spool's files. It skips and reports the damaged parts of segments. It returns an error if a file
 // can't be opened, or has the format of a later release.
 func Open(o Options) (*Spool, error) {
 	s := &Spool{
@@ -37,8 +37,8 @@ func Open(o Options) (*Spool, error) {
 		senders: map[string]*sender{}, positions: map[string]note{}, answers: map[uint64][]note{},
 		losses: status.Losses{Health: o.Health, Condition: partSkipped},
 	}
-	s.commits.current = commitFile{path: filepath.Join(s.dir, commitFiles[0]), sizes: map[string]int64{}}
-	s.commits.previous = commitFile{path: filepath.Join(s.dir, commitFiles[1]), sizes: map[string]int64{}}
+	s.commits.current = commitFile{path: filepath.Join(s.dir, commitFiles[0]), targets: map[string]*target{}}
+	s.commits.previous = commitFile{path: filepath.Join(s.dir, commitFiles[1]), targets: map[string]*target{}}
 	s.written.L = &s.mu
 	for i := range s.queues {
 		s.queues[i].arrived = make(chan struct{}, 1)
@@ -48,6 +48,7 @@ func Open(o Options) (*Spool, error) {
 	}
 	s.first = s.next
 	s.setLimit()
+	s.recordLoss()
 	return s, nil
 }
 
@@ -150,9 +151,12 @@ func (s *Spool) loadSegment(g *segment, yield func(*record)) error {
 		return err
 	}
 	info, err := file.Stat()
-	if err != nil || info.Size() < int64(segmentHeader) || info.Size() > 2*maxSegment {
+	if err != nil {
+		return errors.Join(err, file.Close())
+	}
+	if info.Size() < int64(segmentHeader) || info.Size() > 2*maxSegment {
 		s.noteDamage(g.name(), 0, "the file has an impossible size")
-		return errors.Join(err, file.Close(), os.Remove(path))
+		return errors.Join(file.Close(), os.Remove(path))
 	}
 	if g.data, err = mapFile(file, int(info.Size())); err != nil {
 		return err

@@ -82,7 +82,7 @@ func TestOpen_ReportsDeletion(t *testing.T) {
 		r.add(slices.Repeat([]string{"a 1"}, waiting)...)
 		r.NoteStop()
 		r.restart(func() { check.Must(t, os.RemoveAll(r.path(""))) })
-		if r.log.Count("The spool was deleted") != waiting || r.log.Count("stop cleanly") > 0 {
+		if r.log.Count("The spool was deleted") != waiting || (r.o.Losses.Latest().Until != 0) != (waiting > 0) || r.log.Count("stop cleanly") > 0 {
 			t.Errorf("with %d events, the log is:\n%s", waiting, r.log)
 		}
 	}

@@ -1,7 +1,6 @@
 package spool
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -129,8 +128,8 @@ func completeFile(path string, outputs []Output) error {
 	return SyncFile(file)
 }
 
-// complete writes o.Data if a file of this size lacks a part of it. It leaves the file alone if
-// somebody has truncated or replaced it.
+// complete writes o.Data to a file of this size, even if the file seems to have it: after a failed sync, it
+// may be only in the page cache. It leaves the file alone if somebody has truncated or replaced it.
 func (o Output) complete(file *os.File, size int64) error {
 	if size < o.Offset {
 		return nil
@@ -139,7 +138,7 @@ func (o Output) complete(file *os.File, size int64) error {
 	if _, err := file.ReadAt(written, o.Offset); err != nil {
 		return err
 	}
-	if bytes.Equal(written, o.Data) || !o.matches(written) {
+	if !o.matches(written) {
 		return nil
 	}
 	_, err := file.WriteAt(o.Data, o.Offset)

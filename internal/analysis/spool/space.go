@@ -21,6 +21,8 @@ const (
 	// maxSpare is the total size of the empty segments that are kept. They save the work of
 	// creating new ones, and take events while the disk is full.
 	maxSpare = 16 << 20
+	// stopReserve is how far a stopping node may exceed Options.MaxBytes; see OpenReserve.
+	stopReserve = 256 << 20
 )
 
 // notWritten means that the spool can't take more events, because its files can't be written;
@@ -47,7 +49,7 @@ func (s *Spool) isSpare(g *segment) bool {
 // disk doesn't allow that.
 func (s *Spool) grow(records int) *segment {
 	size := max(int(min(s.total/2, s.limit/32, maxSegment)), minSegment, segmentHeader+records)
-	if s.total+int64(size) > s.limit {
+	if s.total+int64(size) > s.ceiling {
 		return nil
 	}
 	number := slices.Index(s.segments, nil)
@@ -75,7 +77,8 @@ func (s *Spool) grow(records int) *segment {
 // fail reports that events can't be stored. The spool doesn't grow until the next Maintain.
 func (s *Spool) fail(err error) {
 	s.failure = err
-	s.limit = s.total
+	s.limit = min(s.limit, s.total)
+	s.ceiling = s.total
 	s.failures.Fail(s.o.Log, slog.LevelError, "Can't store more events in the spool; their senders wait.", slog.Any("err", err))
 	s.o.Health.Raise(notWritten, "Can't store more events in the spool: "+err.Error(),
 		"Free disk space, or make "+s.dir+" writable for the node's account. Senders wait until then.")
@@ -142,14 +145,15 @@ func (s *Spool) Maintain() {
 	for _, g := range s.trim(s.commits.reopenDeleted()) {
 		_ = g.unmap() // it can only fail for a range that isn't mapped
 	}
-	err := errors.Join(s.checkpoint(), s.Sync())
+	s.recordLoss()
+	err := errors.Join(s.Checkpoint(), s.Sync())
 	if err == nil {
 		s.o.Health.Clear(notSynced)
 		return
 	}
 	s.syncFailures.Fail(s.o.Log, slog.LevelError, "Can't write events and alerts to disk; a power failure would lose them.", slog.Any("err", err))
 	s.o.Health.Raise(notSynced, "Can't write events and alerts to disk: "+err.Error(),
-		"Check the disk and the kernel's log. Until the disk works, a restart of the node can lose the latest alerts. Senders over HTTP have to repeat the batches that can't be written.")
+		"Check the disk and the kernel's log. Until the disk works, a power failure can lose the latest alerts. Senders over HTTP have to repeat the batches that can't be written.")
 }
 
 // trim deletes the files of retired segments and of surplus empty ones, and returns these
@@ -189,15 +193,33 @@ func (s *Spool) trim(isDeleted bool) (deleted []*segment) {
 	return deleted
 }
 
-// setLimit lets the spool take at most half of the space that is left for it. A spool that
-// filled the disk could never be emptied, because no alert could be written.
+// OpenReserve lets Add exceed the limit by stopReserve. Call it when the node stops, before the inputs store
+// the events that wait in their sockets and buffers. Pace keeps its limit, so the reserve goes only to inputs
+// that no longer wait for it.
+func (s *Spool) OpenReserve() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isStopping = true
+	s.setLimit()
+	s.room.Notify()
+}
+
+// setLimit lets the spool take at most half of the space that is left for it, or three quarters with its
+// reserve. A spool that filled the disk could never be emptied, because no alert could be written.
 func (s *Spool) setLimit() {
 	s.limit = s.o.MaxBytes
+	withReserve := s.o.MaxBytes + stopReserve
 	disk := diskreserve.At(s.dir)
 	if disk.Total == 0 { // somebody has deleted the directory
 		disk = diskreserve.At(filepath.Dir(s.dir))
 	}
 	if disk.Total > 0 {
-		s.limit = min(s.limit, max((disk.Room()+s.total)/2, s.total, minSegment))
+		space := disk.Room() + s.total
+		s.limit = min(s.limit, max(space/2, s.total, minSegment))
+		withReserve = min(withReserve, max(space-space/4, s.limit))
+	}
+	s.ceiling = s.limit
+	if s.isStopping {
+		s.ceiling = withReserve
 	}
 }

@@ -2,6 +2,7 @@ package spool
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"testudo/internal/testkit/check"
@@ -38,5 +39,33 @@ func TestAdd_Unwritable(t *testing.T) {
 	r.expect(10, "a 2")
 	if len(r.o.Health.All()) != 0 {
 		t.Errorf("conditions: %+v", r.o.Health.All())
+	}
+}
+
+// A stopping node stores more than the limit, but only up to its reserve. The next start has all of it.
+func TestOpenReserve(t *testing.T) {
+	r := newRig(t, 4<<20)
+	message := []byte("a " + strings.Repeat("x", 500<<10))
+	fill := func() (added int) {
+		for r.Add(expired(), message) == nil {
+			added++
+		}
+		return added
+	}
+	within := fill()
+	r.OpenReserve()
+	if r.Pace(expired(), message) == nil {
+		t.Error("an input that isn't stopping gets the reserve")
+	}
+	r.mu.Lock()
+	if r.ceiling <= r.limit || r.ceiling > r.limit+stopReserve {
+		t.Errorf("the spool may grow to %d bytes", r.ceiling)
+	}
+	r.ceiling = 2 * r.limit // filling the whole reserve takes long
+	r.mu.Unlock()
+	beyond := fill()
+	r.restart(nil)
+	if got := r.Statistics().Waiting; beyond == 0 || got != within+beyond || fill() > 0 {
+		t.Errorf("%d events within the limit, %d beyond it, and %d after a restart", within, beyond, got)
 	}
 }

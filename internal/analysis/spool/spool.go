@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/platform/diskwatch"
 	"testudo/internal/platform/fileowner"
 	"testudo/internal/platform/logging"
@@ -36,6 +37,7 @@ type Options struct {
 	Worker func(sender []byte) int
 
 	Blocked *status.Stopwatch // measures how long senders wait for room
+	Losses  *eventloss.Record // may be nil
 	Health  *status.Board     // may be nil
 	Log     *slog.Logger
 }
@@ -55,22 +57,24 @@ type Spool struct {
 	gate        diskwatch.Gate // see awaitDisk
 	inboxData   []byte         // mapping of an inbox; nil until it is needed
 
-	mu        sync.Mutex
-	isClosed  bool
-	segments  []*segment // indexed by segment.number; nil for an unused number
-	total     int64      // size of all segments
-	used      int64      // bytes from the start to the last record of each segment
-	limit     int64      // Options.MaxBytes, or less if the disk is short of space
-	failure   error      // why the last segment couldn't be created; nil after a success
-	next      uint64     // sequence number of the next record
-	stored    uint64     // events stored since Open
-	senders   map[string]*sender
-	queues    []queue         // one for each worker
-	positions map[string]note // by source; see AddAt
-	room      wakeup.Broadcast
-	damaged   uint64 // bytes that were skipped because of damage
-	damagedAt time.Time
-	missing   int // segments whose files were gone at Open
+	mu         sync.Mutex
+	isClosed   bool
+	isStopping bool       // see OpenReserve
+	segments   []*segment // indexed by segment.number; nil for an unused number
+	total      int64      // size of all segments
+	used       int64      // bytes from the start to the last record of each segment
+	limit      int64      // Options.MaxBytes, or less if the disk is short of space
+	ceiling    int64      // limit, plus the reserve once that is open
+	failure    error      // why the last segment couldn't be created; nil after a success
+	next       uint64     // sequence number of the next record
+	stored     uint64     // events stored since Open
+	senders    map[string]*sender
+	queues     []queue         // one for each worker
+	positions  map[string]note // by source; see AddAt
+	room       wakeup.Broadcast
+	damaged    uint64 // bytes that were skipped because of damage
+	hasLost    bool   // Options.Losses hasn't learned of the latest lost event
+	missing    int    // segments whose files were gone at Open
 
 	heads   [lanes * headsPerLane]*segment // each may be nil
 	writers int                            // segments with isWriting
@@ -79,8 +83,8 @@ type Spool struct {
 	waker waker
 	syncs syncState
 
-	failures, damages, syncFailures logging.Recurring
-	losses                          status.Losses
+	failures, damages, syncFailures, rewrites logging.Recurring
+	losses                                    status.Losses
 }
 
 // Add stores a message. It blocks while the spool is full. It tries at least once, even if
@@ -162,17 +166,21 @@ func (s *Spool) Statistics() Statistics {
 	return st
 }
 
-// DamagedAt returns when the spool last found a damaged or missing part, or the zero time.
-func (s *Spool) DamagedAt() time.Time {
+// recordLoss passes a loss of events on to Options.Losses. That waits for the disk, so the caller must not hold s.mu.
+func (s *Spool) recordLoss() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.damagedAt
+	hasLost := s.hasLost
+	s.hasLost = false
+	s.mu.Unlock()
+	if hasLost {
+		s.o.Losses.Note()
+	}
 }
 
 // noteDamage counts and logs a damaged part of a file. The caller holds s.mu.
 func (s *Spool) noteDamage(name string, bytes int, cause string) {
 	s.damaged += uint64(max(bytes, 1))
-	s.damagedAt = time.Now()
+	s.hasLost = true
 	s.damages.Fail(s.o.Log, slog.LevelError, "A part of the spool is damaged; the events in that part are lost, and all others are analysed.",
 		slog.String("file", filepath.Join(s.dir, name)), slog.Int("bytes", bytes), slog.String("cause", cause))
 	s.reportDamage()
@@ -226,7 +234,8 @@ func (s *Spool) Close() error {
 	s.room.Notify()
 	s.mu.Unlock()
 
-	err := errors.Join(s.checkpoint(), s.Sync())
+	s.recordLoss()
+	err := errors.Join(s.Checkpoint(), s.Sync())
 	s.commits.close()
 	s.maintaining.Lock()
 	defer s.maintaining.Unlock()

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/layout"
 	"testudo/internal/platform/status"
 	"testudo/internal/testkit/check"
@@ -37,6 +38,7 @@ func newRig(t testing.TB, limit int64) *rig {
 		Sender:  func(m []byte) []byte { return m[:max(0, bytes.IndexByte(m, ' '))] },
 		Blocked: new(status.Stopwatch), Health: status.NewBoard(), Log: r.log.Logger(),
 	}
+	r.o.Losses = eventloss.Open(r.o.Home, r.log.Logger)
 	r.restart(nil)
 	t.Cleanup(func() { check.Must(t, r.Close()) })
 	return r

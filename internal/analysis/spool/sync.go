@@ -2,6 +2,7 @@ package spool
 
 import (
 	"os"
+	"sync/atomic"
 	"syscall"
 	"unsafe"
 )
@@ -51,5 +52,16 @@ func (g *segment) sync() error {
 	// by one and interrupts all processors for each, which takes a tenth of a busy node's time.
 	_ = syscall.Madvise(g.data, syscall.MADV_DONTNEED)
 	address := uintptr(unsafe.Pointer(&g.data[0])) //nolint:gosec // a mapping doesn't move
-	return os.NewSyscallError("msync", syncCall(syscall.SYS_MSYNC, address, uintptr(len(g.data)), syscall.MS_SYNC))
+	err := syncCall(syscall.SYS_MSYNC, address, uintptr(len(g.data)), syscall.MS_SYNC)
+	if err != nil {
+		_ = guard(g.touch) // a worker reports the events that can't be read
+	}
+	return os.NewSyscallError("msync", err)
+}
+
+// touch marks all pages of a segment as changed, so that the next sync writes those that a failed one has skipped.
+func (g *segment) touch() {
+	for at := 0; at+4 <= len(g.data); at += os.Getpagesize() {
+		atomic.AddUint32((*uint32)(unsafe.Pointer(&g.data[at])), 0) //nolint:gosec // the word is aligned, and within the mapping
+	}
 }

@@ -58,7 +58,7 @@ var causeTexts = map[alertsearch.Cause]string{
 	alertsearch.Left:       "the node has left",
 	alertsearch.Vanished:   "files are gone",
 	alertsearch.Restored:   "after its backup",
-	alertsearch.Unanalysed: "a damaged spool",
+	alertsearch.Unanalysed: "events were lost",
 }
 
 // showGaps runs a request, and prints the gaps. It returns the nodes that haven't reported their alerts.

@@ -20,6 +20,7 @@ import (
 	"testudo/internal/api/functions/alertsearch"
 	"testudo/internal/cluster/exchange/fanout"
 	"testudo/internal/cluster/transport/member"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/platform/blockgzip"
@@ -161,7 +162,8 @@ func TestCoverage_SaysThatTheTableWasDamaged(t *testing.T) {
 func TestMaster_ADamagedSpoolLeavesAGap(t *testing.T) {
 	inWorld(t, func(w *world) {
 		report := func(backlog time.Duration, damagedAt time.Time) {
-			w.worker.Spool = func() (time.Duration, time.Time) { return backlog, damagedAt }
+			lost := eventloss.Period{Until: max(damagedAt.UnixMilli(), 0)} // as from Testudo 0.5
+			w.worker.Spool = func() (time.Duration, eventloss.Period) { return backlog, lost }
 		}
 		w.raise(1, 5)
 		report(2*time.Hour, time.Time{})
@@ -176,6 +178,22 @@ func TestMaster_ADamagedSpoolLeavesAGap(t *testing.T) {
 		w.at(10)
 		report(0, time.Now())
 		w.want("w unanalysed 3-7 accepted", "w unanalysed 9-10")
+	})
+}
+
+// A node reports its latest loss at each start, and may know that it reaches further back.
+func TestMaster_ALossIsListedOnce(t *testing.T) {
+	inWorld(t, func(w *world) {
+		w.at(2)
+		lost := eventloss.Period{From: time.Now().UnixMilli()}
+		w.at(5)
+		w.want()
+		lost.Until = time.Now().UnixMilli()
+		for range 2 {
+			w.startAs("w")
+			w.worker.Spool = func() (time.Duration, eventloss.Period) { return 0, lost }
+			w.want("w unanalysed 2-5")
+		}
 	})
 }
 

@@ -123,7 +123,7 @@ func (c *Catalogue) horizon(keepDays int) int {
 
 // Catalogue describes the files of alerts of this node. It is safe for concurrent use.
 type Catalogue struct {
-	Spool SpoolProbe         // set it before the first use; nil if the analysis is external
+	Spool SpoolProbe         // set it before the first use; may be nil
 	Clock *trustedtime.Clock // set it before the first use; may be nil
 
 	node       string

@@ -35,5 +35,6 @@
 //     its loss lasts until the node stopped, started again or began a new file.
 //   - A node was restored, and the master knows nothing newer than the backup: from the backup, or
 //     from the first file that the backup lacks, to the restore.
-//   - The spool was damaged: from the oldest waiting event until the node found the damage.
+//   - The node has lost events (package eventloss): from the oldest waiting event until the node
+//     noticed the loss.
 package alertcoverage

@@ -2,33 +2,36 @@ package alertcoverage
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"testudo/internal/api/functions/alertsearch"
+	"testudo/internal/installation/eventloss"
 )
 
 // backlogMargin is the most by which a reported backlog can understate the real one.
 const backlogMargin = 3 * time.Second
 
-// SpoolProbe returns the age of the oldest event in a node's spool, and when the spool last found
-// a damaged or missing part. That time is zero if it has found none since the node's start.
-type SpoolProbe func() (backlog time.Duration, damagedAt time.Time)
+// SpoolProbe returns the age of the oldest event in a node's spool, and the node's latest loss of events.
+type SpoolProbe func() (backlog time.Duration, lost eventloss.Period)
 
-// spoolState lets the master tell which period's events a damaged spool can have lost.
+// spoolState lets the master tell which period's events a node can have lost.
 type spoolState struct {
 	WaitingSince int64 `json:"waiting_since,omitempty"` // 0 if the analysis keeps up
-	DamagedAt    int64 `json:"damaged_at,omitempty"`
+	LostSince    int64 `json:"lost_since,omitempty"`    // 0 from a node before 0.6
+	LostAt       int64 `json:"damaged_at,omitempty"`
 }
 
 func (probe SpoolProbe) state() (s spoolState) {
 	if probe == nil {
 		return s
 	}
-	backlog, damagedAt := probe()
+	backlog, lost := probe()
 	if backlog > 0 { // rounded, so that the record rarely changes
 		s.WaitingSince = time.Now().Add(-backlog - backlogMargin).Truncate(time.Minute).UnixMilli()
 	}
-	s.DamagedAt = max(damagedAt.UnixMilli(), 0)
+	s.LostSince = lost.From
+	s.LostAt = lost.Until
 	return s
 }
 
@@ -37,8 +40,13 @@ func (r *record) waitingSince() int64 {
 	return cmp.Or(r.Spool.WaitingSince, max(r.Seen-backlogMargin.Milliseconds(), 0))
 }
 
-// spoolLoss returns the loss that a node's spool has had since the record was made.
+// spoolLoss returns the loss of events that a node has had since the record was made.
 func (r *record) spoolLoss(now spoolState) (_ loss, exists bool) {
-	exists = now.DamagedAt != 0 && now.DamagedAt != r.Spool.DamagedAt
-	return loss{From: min(r.waitingSince(), now.DamagedAt), Until: now.DamagedAt, Cause: alertsearch.Unanalysed}, exists
+	// A node keeps reporting its latest loss, also after it has been forgotten and has come back.
+	isListed := func(l loss) bool { return l.Cause == alertsearch.Unanalysed && l.Until == now.LostAt }
+	if now.LostAt == 0 || now.LostAt == r.Spool.LostAt || slices.ContainsFunc(r.Losses, isListed) {
+		return loss{}, false
+	}
+	from := min(r.waitingSince(), cmp.Or(now.LostSince, now.LostAt), now.LostAt)
+	return loss{From: from, Until: now.LostAt, Cause: alertsearch.Unanalysed}, true
 }

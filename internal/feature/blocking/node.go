@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"testudo/internal/agents/link/eventqueue"
 	"testudo/internal/agents/link/listener"
 	"testudo/internal/analysis/respond/block"
 	"testudo/internal/cluster/exchange/fanout"
@@ -224,7 +225,22 @@ func (n *Node) watch(ids []agent.ID) {
 
 // Tap returns an input that passes all events on to next, and reads the agents' answers among them. It works
 // below the analysis, so that it depends on no rule.
-func (n *Node) Tap(next listener.Events) listener.Events { return tap{n, next} }
+func (n *Node) Tap(next listener.Events) listener.Events {
+	if spool, ok := next.(eventqueue.Spool); ok {
+		return spoolTap{spool, tap{n, next}}
+	}
+	return tap{n, next}
+}
+
+// spoolTap is the tap of an eventqueue.Spool. It has the spool's methods, without which the listener would
+// buffer events in memory, and let one agent fill the spool.
+type spoolTap struct {
+	eventqueue.Spool
+	tap tap
+}
+
+// Submit implements listener.Events.
+func (t spoolTap) Submit(ctx context.Context, event []byte) error { return t.tap.Submit(ctx, event) }
 
 type tap struct {
 	node *Node

@@ -125,6 +125,7 @@ var rows = []Row{
 	{SpoolDir, LeftOut, TreeToNode},
 	{EventSpoolDir, LeftOut, TreeToNode},
 	{EventSpoolMark, LeftOut, ToNode},
+	{EventLoss, LeftOut, ToNode},
 	{RecordsDir, LeftOut, TreeToNode},
 	{OfflineWrites, LeftOut, ToNode},
 	{Reserve, LeftOut, ToNode},

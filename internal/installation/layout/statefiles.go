@@ -120,6 +120,8 @@ const (
 	// EventSpoolMark exists while the node runs or events wait. It lets the next start report missing files of the
 	// spool, and active responses that a crash may have lost.
 	EventSpoolMark = "queue/db/testudo-spool.active"
+	// EventLoss records when the node last lost events, so that searches can report a gap (docs/reference/search.md#gaps).
+	EventLoss = "queue/db/testudo-loss.json"
 	// RecordsDir holds the audit records that wait for the analysis (docs/reference/records.md).
 	RecordsDir = "queue/db/testudo-records"
 	// OfflineWrites lists the files that commands have changed while the node was stopped.

@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"testudo/internal/cluster/exchange/balance"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/lastgood"
 	"testudo/internal/installation/layout"
 	"testudo/internal/node"
@@ -134,9 +136,12 @@ func (r *runner) build(ctx context.Context, o node.Options) (node.Node, error) {
 // passOn gives the kept sockets to the next process, or else closes them.
 func (r *runner) passOn() {
 	if r.deliver != nil {
+		hasAgents := r.sockets.Scope() == handover.Connections && r.sockets.HasConns()
 		if err := r.sockets.Export(r.deliver); err != nil {
 			r.log.Logger().Warn("Can't pass the ports to the next process; agents are refused until it has started.",
 				"error", err)
+		} else if hasAgents {
+			r.losses.BeginHandover()
 		}
 	}
 	r.sockets.Close()
@@ -144,8 +149,27 @@ func (r *runner) passOn() {
 }
 
 func (r *runner) reportLost() {
-	if lost := r.sockets.TakeLost(); lost > 0 {
+	lost, isDataLost := r.sockets.TakeLost()
+	if lost > 0 {
 		r.log.Logger().Warn("Closed connections of agents that were kept for a restart; the events in them are lost.",
 			"connections", lost)
+	}
+	if isDataLost {
+		r.losses.Note()
+	}
+}
+
+// openLosses opens the record of lost events, and adds the connections that the previous process has
+// passed on in vain. inheritErr is the result of inherit.
+func (r *runner) openLosses(inheritErr error) {
+	r.losses = eventloss.Open(r.Config.Home, func() *slog.Logger { return r.log.Logger() })
+	isLost := r.losses.EndHandover(r.sockets.HasConns())
+	switch {
+	case inheritErr != nil:
+		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.",
+			"error", inheritErr)
+		r.losses.Note()
+	case isLost:
+		r.log.Logger().Warn("The last restart didn't finish, so the agents' connections were closed; the events in them are lost.")
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/feature/dailybackup"
 	"testudo/internal/feature/mounted"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/home"
 	"testudo/internal/installation/identity"
 	"testudo/internal/installation/lastgood"
@@ -77,6 +78,7 @@ type runner struct {
 	level   slog.LevelVar
 	metrics *status.Registry
 
+	losses  *eventloss.Record // nil until the home is locked
 	sockets handover.Store
 	deliver func(parcel *os.File) error // gives the sockets to the next process; nil if none follows
 
@@ -132,11 +134,9 @@ func (r *runner) run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, r.log.Close()) }()
 	r.logProblems()
+	r.openLosses(inheritErr)
+	defer r.losses.Flush()
 	defer r.passOn()
-	if inheritErr != nil {
-		r.log.Logger().Warn("Can't take over the sockets of the previous process; the events in them are lost.",
-			"error", inheritErr)
-	}
 	if memoryNote != "" {
 		r.log.Logger().Info(memoryNote)
 	}
@@ -250,6 +250,7 @@ func (r *runner) nodeOptions(lock *home.DirLock) node.Options {
 		Log:         r.log.Logger(),
 		Lock:        lock,
 		Sockets:     &r.sockets,
+		Losses:      r.losses,
 		SetLogLevel: r.setLogLevel,
 		Mounted:     r.Mounted,
 		Standing:    r.Standing,

@@ -53,6 +53,11 @@ type socket struct {
 
 func (k socket) isConnection() bool { return k.State != nil }
 
+func (k socket) hasUnread() bool {
+	bytes, err := unix.IoctlGetInt(k.fd, unix.TIOCINQ)
+	return err != nil || bytes > 0
+}
+
 // Store opens ports, and holds their sockets between two servers. The zero value is empty. With a
 // nil Store, servers open their ports and keep nothing. It is safe for concurrent use.
 type Store struct {
@@ -60,8 +65,10 @@ type Store struct {
 	open  map[Port]syscall.Conn // the present servers' sockets, which they may have closed
 	kept  []socket
 	scope Scope
-	lost  int
+	lost  int       // see TakeLost
 	freed time.Time // when Retain last closed a socket
+
+	isDataLost bool // see TakeLost
 }
 
 // freeTime is how long a closed port may stay in use. A child process that is just starting has
@@ -186,6 +193,7 @@ func (s *Store) KeepConn(port Port, conn *net.TCPConn, state json.RawMessage) {
 	defer s.mu.Unlock()
 	if s.keepLocked(conn, socket{Port: port, State: state}) != nil {
 		s.lost++
+		s.isDataLost = true
 	}
 }
 
@@ -225,10 +233,11 @@ func (s *Store) removeLocked(matches func(socket) bool) (removed []socket) {
 func (s *Store) closeLocked(matches func(socket) bool) bool {
 	removed := s.removeLocked(matches)
 	for _, k := range removed {
-		_ = unix.Close(k.fd)
 		if k.isConnection() {
 			s.lost++
+			s.isDataLost = s.isDataLost || k.hasUnread()
 		}
+		_ = unix.Close(k.fd)
 	}
 	return removed != nil
 }
@@ -254,10 +263,18 @@ func (s *Store) Settle() {
 // Close closes all kept sockets.
 func (s *Store) Close() { s.Retain(nil) }
 
-// TakeLost returns how many connections were closed unread since its last call.
-func (s *Store) TakeLost() (lost int) {
+// HasConns reports whether the Store holds connections.
+func (s *Store) HasConns() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.ContainsFunc(s.kept, socket.isConnection)
+}
+
+// TakeLost returns how many connections were closed since its last call, and whether any had unread data.
+func (s *Store) TakeLost() (lost int, isDataLost bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	lost, s.lost = s.lost, 0
-	return lost
+	isDataLost, s.isDataLost = s.isDataLost, false
+	return lost, isDataLost
 }

@@ -44,6 +44,12 @@ func Discard(conn syscall.RawConn, n int) {
 	}
 }
 
+// Unread returns the number of bytes that wait in a TCP socket, or 0 if it is closed.
+func Unread(conn syscall.RawConn) (bytes int) {
+	_ = conn.Control(func(fd uintptr) { bytes, _ = unix.IoctlGetInt(int(fd), unix.TIOCINQ) })
+	return bytes
+}
+
 func receive(fd uintptr, b []byte, flags uintptr, from *unix.RawSockaddrAny) (int, error) {
 	for {
 		size := uint32(unix.SizeofSockaddrAny)
@@ -58,6 +64,9 @@ func receive(fd uintptr, b []byte, flags uintptr, from *unix.RawSockaddrAny) (in
 	}
 }
 
+// maxLate is how many datagrams are read after the deadline. It is more than a receive buffer of 4 MiB holds.
+const maxLate = 32 << 10
+
 // Datagrams reads a UDP socket. Each datagram stays in the socket until the caller asks
 // for the next. It must be the socket's only reader.
 type Datagrams struct {
@@ -67,6 +76,7 @@ type Datagrams struct {
 	size    int
 	err     error
 	isHeld  bool                  // the last datagram is still in the socket
+	late    int                   // datagrams read after the deadline
 	tryFunc func(fd uintptr) bool // the method try, stored once to avoid allocations
 }
 
@@ -78,13 +88,27 @@ func NewDatagrams(conn *net.UDPConn, limit int) *Datagrams {
 	return d
 }
 
-// Next waits for a datagram, and returns it. It is valid until the next call.
+// Next waits for a datagram, and returns it. It is valid until the next call. After the socket's read
+// deadline, Next still returns the datagrams that have arrived, so that closing the socket loses none.
 func (d *Datagrams) Next() ([]byte, error) {
-	if err := d.conn.Read(d.tryFunc); err != nil {
+	err := d.conn.Read(d.tryFunc)
+	if errors.Is(err, os.ErrDeadlineExceeded) && d.tryLate() {
+		err = nil
+	}
+	if err != nil {
 		d.release()
 		return nil, err
 	}
 	return d.buffer[:d.size], os.NewSyscallError("recvfrom", d.err)
+}
+
+// tryLate is like try, but ignores the deadline for up to maxLate datagrams.
+func (d *Datagrams) tryLate() (hasDatagram bool) {
+	if d.late < maxLate {
+		d.late++
+		_ = d.conn.Control(func(fd uintptr) { hasDatagram = d.try(fd) }) // it fails only for a closed socket
+	}
+	return hasDatagram
 }
 
 // release takes the last datagram from the socket even after the deadline, so that the socket's

@@ -1,8 +1,11 @@
 package rawsock
 
 import (
+	"errors"
 	"net"
+	"os"
 	"testing"
+	"time"
 
 	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/need"
@@ -38,7 +41,11 @@ func TestDatagrams(t *testing.T) {
 				t.Errorf("from %v, want %v", d.From(), sender.LocalAddr())
 			}
 			d = NewDatagrams(socket.(*net.UDPConn), 4)
-			expect("last") // the first reader has left it in the socket
+			check.Must(t, socket.SetReadDeadline(time.Now()))
+			expect("last") // the first reader has left it in the socket, and it has arrived before the deadline
+			if _, err := d.Next(); !errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Errorf("an empty socket: %v", err)
+			}
 		})
 	}
 }

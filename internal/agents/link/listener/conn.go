@@ -256,22 +256,20 @@ func (c *conn) noteUnfinished() {
 	}
 }
 
-// countUnread records, during shutdown, how many received bytes were never read.
+// countUnread records, during shutdown, how many bytes that an agent has sent were never handled.
 func (c *conn) countUnread() {
-	if !c.l.serving.Load() {
-		c.l.count.unread.Add(uint64(c.unread()))
+	if c.l.serving.Load() || c.agent.Load() == nil {
+		return
 	}
+	unread := c.unread()
+	if !c.received.closed { // otherwise the agent has given up the message itself
+		unread += len(c.partial)
+	}
+	c.l.count.unread.Add(uint64(unread))
 }
 
 // unread returns the number of bytes in the socket that receive hasn't returned yet.
-func (c *conn) unread() (bytes int) {
-	_ = c.raw.Control(func(fd uintptr) {
-		if n, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ); err == nil {
-			bytes = max(0, n-int(c.peeked.Load()))
-		}
-	})
-	return bytes
-}
+func (c *conn) unread() int { return max(0, rawsock.Unread(c.raw)-int(c.peeked.Load())) }
 
 // handleFrames handles the complete frames in data and saves the rest. It returns false
 // if the connection must be closed.

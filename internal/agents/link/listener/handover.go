@@ -93,6 +93,7 @@ func (c *conn) handOver() {
 	}
 	state, _ := json.Marshal(connState{c.remote, c.greeting, c.partial, age}) // can't fail for these types
 	c.l.c.Sockets.KeepConn(c.l.tcpPort(), c.tcp, state)
+	c.partial = nil
 	c.closeNow()
 }
 
@@ -108,6 +109,7 @@ func (l *Listener) resumeAll() {
 	})
 	if err != nil {
 		l.log.Warn("Can't take over all connections from before the restart; the events in them are lost.", slog.Any("err", err))
+		l.c.Losses.Note()
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 
 	"testudo/internal/agents/enrol/refusals"
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/keytable"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/descriptors"
@@ -113,6 +114,7 @@ type Config struct {
 	Refusals *refusals.Table // may be nil
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
+	Losses      *eventloss.Record   // learns of the events that a stop or a restart loses; may be nil
 	Descriptors *descriptors.Budget // limits the TCP connections; may be nil
 	Proxy       *realip.Gate        // reads the client's address from a load balancer's PROXY header; may be nil
 

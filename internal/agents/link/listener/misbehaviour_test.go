@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"testudo/internal/agents/link/envelope"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/testkit/check"
 )
 
@@ -240,7 +241,12 @@ func TestRun_StopAsksAgentsOnUDP(t *testing.T) {
 // and checks that all undelivered events are counted.
 func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	t.Parallel()
-	n := start(t, threeKeys, func(n *node, c *Config) { n.gate, c.StopTimeout = make(chan struct{}), submitTimeout })
+	losses := eventloss.Open(t.TempDir(), check.NewLog().Logger)
+	n := start(t, threeKeys, func(n *node, c *Config) {
+		n.gate = make(chan struct{})
+		c.StopTimeout = submitTimeout
+		c.Losses = losses
+	})
 	c := n.dial("tcp", threeKeys)
 	c.startUp()
 	c.writeUntilBlocked()
@@ -251,6 +257,9 @@ func TestRun_StopCountsWhatIsLost(t *testing.T) {
 	}
 	if n.l.count.unread.Load() == 0 || !strings.Contains(n.log.String(), "unread_bytes=") {
 		t.Errorf("unread bytes aren't reported:\n%s", n.log)
+	}
+	if losses.Latest().Until == 0 {
+		t.Error("the loss leaves no gap")
 	}
 }
 

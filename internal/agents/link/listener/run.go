@@ -228,12 +228,17 @@ func (l *Listener) Run(ctx context.Context, h Handler, e Events) error {
 	l.resumeAll()
 	l.runAdmission(ctx)
 	l.serving.Store(false)
+	lostBefore := l.Statistics().Discarded
 	l.stop()
 	close(stopped)
 	l.kill()
 	helpers.Wait()
-	if lost, unread := l.Statistics().Discarded, l.count.unread.Load(); lost+unread > 0 {
+	lost, unread := l.Statistics().Discarded, l.count.unread.Load()
+	if lost+unread > 0 {
 		l.log.Warn("Agent events were lost because the analysis was behind", slog.Uint64("events", lost), slog.Uint64("unread_bytes", unread))
+	}
+	if lost > lostBefore || unread > 0 {
+		l.c.Losses.Note()
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"testudo/internal/agents/link/eventqueue"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/descriptors"
 	"testudo/internal/platform/gctune"
@@ -68,6 +69,7 @@ type Config struct {
 	Proxy   *realip.Gate   // reads the device's address from a load balancer's PROXY header; may be nil
 
 	Sockets     *handover.Store     // keeps the port open during a restart; may be nil
+	Losses      *eventloss.Record   // learns of the messages that a stop loses; may be nil
 	Descriptors *descriptors.Budget // may lower Connections; may be nil
 	Connections int                 // maximum number of open TCP connections; default 1024
 	QueueSize   int                 // maximum number of queued UDP messages; default 131,072
@@ -244,11 +246,15 @@ func (p *Port) Run(ctx context.Context, e Events) error {
 		p.followSuspension(ctx)
 		p.updateHealth(time.Now())
 	}
-	stop()
+	before := p.Statistics()
 	timer := time.AfterFunc(p.c.StopTimeout, p.kill)
 	defer timer.Stop()
+	stop()
 	p.tasks.Wait()
 	s := p.Statistics()
+	if s.lostByNode() > before.lostByNode() {
+		p.c.Losses.Note()
+	}
 	if lost, _ := s.Totals(); lost > 0 {
 		p.log.Warn("Syslog messages were lost: "+s.describeLosses(), slog.Uint64("messages", lost))
 	}

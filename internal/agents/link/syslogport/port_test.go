@@ -10,11 +10,14 @@ import (
 	"net/netip"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"go.uber.org/goleak"
 
+	"testudo/internal/installation/eventloss"
+	"testudo/internal/testkit/check"
 	"testudo/internal/testkit/recording"
 )
 
@@ -205,7 +208,8 @@ func (s blockedSink) Submit(ctx context.Context, _ []byte) error {
 // lost.
 func TestRun_CountsUnread(t *testing.T) {
 	events := make(blockedSink, 1)
-	p, stop := start(t, Config{StopTimeout: 2 * drainTime}, events)
+	record := eventloss.Open(t.TempDir(), check.NewLog().Logger)
+	p, stop := start(t, Config{StopTimeout: 2 * drainTime, Losses: record}, events)
 	conn := dial(t, p, "127.0.0.1")
 	write(t, conn, "first\n")
 	select {
@@ -217,6 +221,41 @@ func TestRun_CountsUnread(t *testing.T) {
 	stop()
 	if lost(p) != 1001 {
 		t.Errorf("%d lost, want 1001", lost(p))
+	}
+	if record.Latest().Until == 0 {
+		t.Error("the loss leaves no gap")
+	}
+}
+
+// fullSpool keeps all senders waiting until the port stops, and counts the events.
+type fullSpool struct{ stored atomic.Int64 }
+
+func (s *fullSpool) Submit(context.Context, []byte) error { s.stored.Add(1); return nil }
+func (*fullSpool) IsOverShare([]byte) bool                { return false }
+
+func (*fullSpool) Pace(ctx context.Context, _ []byte) error {
+	<-ctx.Done()
+	return ctx.Err()
+}
+
+// A stopping port also takes the lines that a waiting device has in its own socket.
+func TestRun_TakesTheBacklogOfADevice(t *testing.T) {
+	spool := new(fullSpool)
+	record := eventloss.Open(t.TempDir(), check.NewLog().Logger)
+	p, stop := start(t, Config{Losses: record}, spool)
+	conn := dial(t, p, "127.0.0.1")
+	line := strings.Repeat("x", 1023) + "\n"
+	check.Must(t, conn.SetWriteDeadline(time.Now().Add(300*time.Millisecond)))
+	text := []byte(strings.Repeat(line, 32<<10))
+	sent, _ := conn.Write(text) // until both sockets are full
+	check.Must(t, conn.SetWriteDeadline(time.Time{}))
+	rest := (len(line) - sent%len(line)) % len(line)
+	var writing sync.WaitGroup
+	writing.Go(func() { _, _ = conn.Write(text[sent : sent+rest]) })
+	stop()
+	writing.Wait()
+	if got, want := spool.stored.Load(), int64((sent+rest)/len(line)); got != want || record.Latest().Until != 0 {
+		t.Errorf("%d of %d lines are stored, and the loss is %v", got, want, record.Latest())
 	}
 }
 

@@ -88,6 +88,11 @@ func (s *Statistics) Totals() (lost, refused uint64) {
 	return lost, refused
 }
 
+// lostByNode returns the number of losses that a full spool or a stop can cause.
+func (s *Statistics) lostByNode() uint64 {
+	return s.Lost[QueueFull] + s.Lost[Rejected] + s.Lost[Dropped] + s.Lost[Unfinished]
+}
+
 // describeLosses lists the lost or cut messages by reason.
 func (s *Statistics) describeLosses() string {
 	var parts []string

@@ -13,6 +13,7 @@ import (
 
 	"testudo/internal/platform/admit"
 	"testudo/internal/platform/logging"
+	"testudo/internal/platform/monotime"
 	"testudo/internal/platform/rawsock"
 	"testudo/internal/platform/realip"
 )
@@ -25,6 +26,13 @@ const peekTime = 500 * time.Millisecond
 // are still closing.
 const maxClosing = 16
 
+const (
+	// backlogSize is the amount of unread data from which a device may hold more in its own socket.
+	backlogSize = 16 << 10
+	// backlogPatience is how long a stopping port waits for more of such a backlog.
+	backlogPatience = 500 * time.Millisecond
+)
+
 // errDrained is the read error for a connection that the port itself has closed. Unlike
 // io.EOF, it doesn't mean that the last message is complete.
 var errDrained = errors.New("closed by this node")
@@ -32,13 +40,15 @@ var errDrained = errors.New("closed by this node")
 // connection is an accepted TCP connection.
 type connection struct {
 	net.Conn
-	tcp     *net.TCPConn
-	raw     syscall.RawConn
-	peer    netip.Addr // the device, or its load balancer
-	peeked  int        // bytes that Read has returned, but that are still in the socket
-	pace    func()     // waits until the device may be read from; may be nil
-	drained atomic.Bool
-	device  atomic.Pointer[netip.Addr] // nil until the address behind a load balancer is known
+	tcp         *net.TCPConn
+	raw         syscall.RawConn
+	peer        netip.Addr // the device, or its load balancer
+	peeked      int        // bytes that Read has returned, but that are still in the socket
+	pace        func()     // waits until the device may be read from; may be nil
+	drained     atomic.Bool
+	hasEnded    atomic.Bool
+	lastBacklog monotime.Time              // when a Read last found a backlog
+	device      atomic.Pointer[netip.Addr] // nil until the address behind a load balancer is known
 }
 
 // Read implements io.Reader. It leaves the data in the socket until the next Read. The framer
@@ -50,7 +60,15 @@ func (c *connection) Read(b []byte) (n int, err error) {
 		c.pace()
 	}
 	c.peeked, err = c.peek(b)
+	if c.peeked >= min(len(b), backlogSize) {
+		c.lastBacklog.Store(time.Now())
+	}
 	return c.peeked, err
+}
+
+// hasBacklog reports whether the device may have sent more than our socket has taken yet.
+func (c *connection) hasBacklog() bool {
+	return rawsock.Unread(c.raw) >= backlogSize || time.Since(c.lastBacklog.Load()) < backlogPatience
 }
 
 // consume takes the data of the last Read from the socket.
@@ -115,7 +133,7 @@ func (p *Port) enter(conn *connection) bool {
 	closed := conn
 	if p.conns.Len() < limit+maxClosing {
 		if silent, ok := p.conns.Evict(nil); ok {
-			p.drain(silent) // don't just close it: its first line may have arrived a moment ago
+			silent.drain(p.c.StopTimeout + drainTime) // don't just close it: its first line may have arrived a moment ago
 			closed = silent
 		}
 	}
@@ -125,29 +143,45 @@ func (p *Port) enter(conn *connection) bool {
 }
 
 func (p *Port) leave(conn *connection) {
+	conn.hasEnded.Store(true)
 	conn.consume() // closing a socket with unread data would reset the connection
+	if from := conn.device.Load(); from != nil && conn.drained.Load() && rawsock.Unread(conn.raw) > 0 {
+		p.lose(Unfinished, *from)
+	}
 	_ = conn.Close()
 	p.conns.Remove(conn)
 }
 
-// closeConns stops accepting and ends all connections.
+// closeConns stops accepting and ends all connections. It first lets each device send its backlog, until
+// Config.StopTimeout expires.
 func (p *Port) closeConns() {
 	p.stopAccepting()
-	if p.conns.Len() == 0 {
-		return
-	}
-	time.Sleep(drainTime) // a device that has just connected sends its first message
-	for _, conn := range p.conns.All() {
-		p.drain(conn)
+	deadline := time.Now().Add(p.c.StopTimeout)
+	for open := p.conns.All(); len(open) > 0; {
+		time.Sleep(drainTime) // a device that has just connected sends its first message
+		left := max(time.Until(deadline), 0)
+		var busy []*connection
+		for _, conn := range open {
+			hasBacklog := conn.hasBacklog() && !conn.hasEnded.Load()
+			if hasBacklog && left > 0 {
+				busy = append(busy, conn)
+				continue
+			}
+			if hasBacklog {
+				p.lose(Unfinished, conn.peer)
+			}
+			conn.drain(left + drainTime)
+		}
+		open = busy
 	}
 }
 
-// drain shuts down the read side of a connection. On Linux, reads then return the data
-// already received, followed by EOF. The deadline stops devices that keep sending.
-func (p *Port) drain(conn *connection) {
-	conn.drained.Store(true)
-	_ = conn.SetReadDeadline(time.Now().Add(p.c.StopTimeout + drainTime))
-	_ = conn.tcp.CloseRead()
+// drain shuts down the read side of the connection. On Linux, reads then return the data already received,
+// followed by EOF, and no longer invite the device to send more. The timeout stops devices that keep sending.
+func (c *connection) drain(timeout time.Duration) {
+	c.drained.Store(true)
+	_ = c.SetReadDeadline(time.Now().Add(timeout))
+	_ = c.tcp.CloseRead()
 }
 
 // serve submits each message of a connection.

@@ -52,6 +52,9 @@ type Options struct {
 	Commit func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
 	// Prepare is like Commit, but doesn't sync; see spool.Spool.Prepare. It may be nil.
 	Prepare func(finished []spool.Ticket, changes []byte, outputs []spool.Output) error
+	// Checkpoint is called if a finished file can't be synced. It writes the file's last records again;
+	// see spool.Spool.Checkpoint. It may be nil.
+	Checkpoint func() error
 
 	Index *alertindex.Indexer // gets the drafts of the JSON records; may be nil
 	Log   *slog.Logger        // nil disables logging

@@ -167,11 +167,17 @@ func (w *Writer) complete(f *file, reports *[]func()) error {
 	if !f.isDirty {
 		return nil
 	}
-	// A failing disk must not keep the file in use. EINVAL means that the file is a device.
-	if err := spool.SyncFile(f.open); err != nil && !errors.Is(err, syscall.EINVAL) {
+	err = spool.SyncFile(f.open)
+	if errors.Is(err, syscall.EINVAL) { // the file is a device
+		return nil
+	}
+	if err != nil && w.o.Checkpoint != nil { // now, because the file may be compressed once it is closed
+		err = w.o.Checkpoint()
+	}
+	if err != nil { // a failing disk must not keep the file in use
 		path := f.path
 		*reports = append(*reports, func() {
-			w.o.Log.Warn("Can't write a finished log file to disk; a power failure could lose its last records.",
+			w.o.Log.Error("Can't write a finished log file to disk; its last records stay in the spool until that works. Check the disk.",
 				"path", path, "err", err)
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/installation/layout"
 	"testudo/internal/testkit/check"
 )
@@ -291,9 +292,10 @@ func TestStart_Positions(t *testing.T) {
 	t.Run("a later version", func(t *testing.T) {
 		r := following(t, "a.log")
 		check.Must(r, os.WriteFile(r.path(layout.LogPositions), []byte(`{"version":2}`), 0o640))
+		r.options.Losses = eventloss.Open(r.path(""), check.NewLog().Logger)
 		r.start()
 		r.expect()
-		if !strings.Contains(r.log.String(), "has format 2") {
+		if !strings.Contains(r.log.String(), "has format 2") || r.options.Losses.Latest().Until == 0 {
 			t.Errorf("log: %s", &r.log)
 		}
 	})

@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/eventloss"
 	"testudo/internal/platform/confine"
 	"testudo/internal/platform/filewatch"
 	"testudo/internal/platform/logging"
@@ -50,9 +51,10 @@ type Options struct {
 	Spool    Spool
 	MaxOpen  int // files to keep open, at least 1; the others are opened when they change
 	Log      *slog.Logger
-	Previous *Collector       // the stopped Collector that this one replaces; may be nil
-	Health   *status.Board    // may be nil
-	Metrics  *status.Registry // may be nil
+	Previous *Collector        // the stopped Collector that this one replaces; may be nil
+	Losses   *eventloss.Record // learns of skipped lines; may be nil
+	Health   *status.Board     // may be nil
+	Metrics  *status.Registry  // may be nil
 
 	Notifier *filewatch.Notifier // avoids polling unchanged files; may be nil
 }

@@ -184,6 +184,9 @@ func load[T any](c *Collector, file statefile.File[T], into *T) bool {
 		c.o.Metrics.Inc(flawsTotal, notFound.reason)
 		c.o.Log.Warn("Can't use the saved positions in this machine's logs; lines written since the node stopped are skipped.",
 			"file", file.Name, "error", err)
+		if len(c.sections) > 0 {
+			c.o.Losses.Note()
+		}
 	}
 	return err == nil
 }

@@ -19,7 +19,7 @@ const (
 	Left       Cause = "left"       // the node was forgotten or renamed
 	Vanished   Cause = "vanished"   // the node lacks a file that it had, or the end of one
 	Restored   Cause = "restored"   // the node may have raised alerts after its backup
-	Unanalysed Cause = "unanalysed" // events were lost in the node's spool, before they could raise alerts
+	Unanalysed Cause = "unanalysed" // the node lost events before their alerts were on disk
 )
 
 // Loss is a period whose alerts a node had, and no node has now. It says nothing about agents.
@@ -93,7 +93,7 @@ func (l Loss) reason() string {
 	case Restored:
 		return "It was restored from a backup, which lacks any alerts " + l.Period() + "."
 	case Unanalysed:
-		return "Its spool was damaged, so events " + l.Period() + " may never have been analysed."
+		return "It lost events " + l.Period() + ", so alerts may be missing; its log has the cause."
 	default:
 		return "Its alerts " + l.Period() + " are no longer in its files."
 	}
