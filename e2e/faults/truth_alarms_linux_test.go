@@ -39,6 +39,7 @@ var causes = map[string][]string{
 	"sender-token-unknown":        nil,
 	"spool-not-synced":            nil,
 	"strangers-refused":           nil,
+	"trusted-list-broken":         nil,
 }
 
 // falseAlarm returns the first problem that no step of the story explains, or "".

@@ -221,6 +221,7 @@ func (r *analysisReloads) keepsLastGood() bool {
 // prepare loads the names of MITRE techniques for a new ruleset. It logs the techniques that
 // have no name, and the settings that have no effect.
 func (r *analysisReloads) prepare(rules *ruleset.Ruleset) {
+	r.trusted.Save() // the ruleset has just taken the list
 	names, problems := preflight.Techniques(rules, r.cfg.Home)
 	r.names.Store(&names)
 	r.logged = config.LogNew(r.taskLog("Ruleset"), r.logged, append(problems, preflight.Unused(rules, cmp.Or(r.latest.Load(), r.cfg))...))

@@ -13,6 +13,7 @@ import (
 	"testudo/internal/analysis/daily"
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/rules/ruleset"
+	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/cluster/exchange/sharedkey"
 	"testudo/internal/feature/coveragewatch"
 	"testudo/internal/installation/config"
@@ -68,7 +69,8 @@ type base struct {
 
 	oldLogs atomic.Pointer[daily.Keeper] // set by newDaily, and replaced when its settings change
 
-	guard *guard.Guard // knows the addresses that must not be blocked; set by buildCluster
+	trusted *trust.Watcher // set by newTrusted
+	guard   *guard.Guard   // knows the addresses that must not be blocked; set by buildCluster
 
 	rules func() *ruleset.Ruleset // set by newAnalysis; nil if another program analyses events
 

@@ -18,7 +18,8 @@ import (
 func editConfig(b *base, state nodeState, rules editapi.RulesetStore, groups editapi.Store, agents *agentapi.API) editapi.Config {
 	return editapi.Config{
 		Home: b.home, Ruleset: rules, Groups: groups, Keys: b.keys.Text, Visible: agents.Visible, Clock: b.clock,
-		Findings: func(file string, text []byte) []*rulecheck.Finding { return filecheck.Findings(b.cfg, file, text) },
+		SaveTrusted: b.trusted.Save,
+		Findings:    func(file string, text []byte) []*rulecheck.Finding { return filecheck.Findings(b.cfg, file, text) },
 		LoadsWithout: func(file string) error {
 			if !b.cfg.Testudo.Integrity.HoldBroken {
 				return nil

@@ -197,6 +197,7 @@ func (n *instance) buildFoundation(ctx context.Context) (err error) {
 	b.accepted = newAccepted(b, &n.roles)
 	n.add(newOwnTables(b))
 	n.add(newRemovedAgents(ctx, b))
+	n.add(newTrusted(b))
 	return nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"testudo/internal/analysis/respond/guard"
 	"testudo/internal/analysis/respond/outbox"
 	"testudo/internal/analysis/respond/response"
+	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/api/call/result"
 	"testudo/internal/api/web/workerguard"
 	"testudo/internal/installation/agent"
@@ -28,6 +29,14 @@ var responsesNotSent = status.Declaration{
 	Name:     "responses-not-sent",
 	Severity: status.Warning,
 	Title:    "Active responses couldn't be sent",
+}
+
+// newTrusted builds the watcher of the list of trusted addresses.
+func newTrusted(b *base) *service {
+	b.trusted = &trust.Watcher{File: trust.NewFile(b.cfg.Home), Health: b.health, Log: b.taskLog("Ruleset")}
+	s := new(service)
+	s.run("trusted addresses", b.trusted.Run)
+	return s
 }
 
 // newGuard returns the guard of all blocks. link returns an agent's connection to this node.

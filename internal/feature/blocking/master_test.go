@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"testudo/internal/agents/link/eventqueue"
+	"testudo/internal/agents/link/listener"
 	"testudo/internal/analysis/respond/block"
 	"testudo/internal/api/call/rbac"
 	"testudo/internal/api/functions/agentapi"
@@ -253,6 +255,30 @@ func TestBlock_FollowsTheAgentsAndTheGuard(t *testing.T) {
 			t.Errorf("the block of a trusted address: %+v", b)
 		}
 	}, "web", "web", "lab", "lab")
+}
+
+func TestBlock_OutlastsADoubtOfTheGuard(t *testing.T) {
+	inWorld(t, func(t *testing.T, w *world) {
+		id := w.block("15m")
+		w.pass(moment)
+		w.doubt = "it may be trusted"
+		w.connect(w.machines[0]) // so that it needs the command again
+		w.pass(moment)
+		w.want(id, "active: 1 confirmed")
+		if _, err := w.tryBlock(rbac.All(), block.Request{IP: "192.0.2.9", Group: "web", Reason: "a"}); err == nil {
+			t.Error("a new block is accepted")
+		}
+	}, "web")
+}
+
+// The listener paces its agents only if its input is a spool.
+func TestTap_StaysASpool(t *testing.T) {
+	n := NewNode(nil)
+	_, ofSpool := n.Tap(struct{ eventqueue.Spool }{}).(eventqueue.Spool)
+	_, ofSocket := n.Tap(struct{ listener.Events }{}).(eventqueue.Spool)
+	if !ofSpool || ofSocket {
+		t.Errorf("the tap of a spool is one: %t; that of a socket: %t", ofSpool, ofSocket)
+	}
 }
 
 func TestBlock_AClockThatGoesBackDoesNotProlongIt(t *testing.T) {

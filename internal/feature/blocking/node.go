@@ -80,6 +80,7 @@ type Port interface {
 // Guard knows the addresses that must not be blocked; see guard.Guard.
 type Guard interface {
 	WhyProtected(ctx context.Context, source string) string
+	WhyLift(ctx context.Context, source string) string
 	Owners(ctx context.Context, ids []agent.ID, sources ...string) (map[agent.ID]string, error)
 }
 
@@ -157,7 +158,7 @@ func (n *Node) deliver(ctx context.Context, commands []command, commandFile []by
 	}
 	refusals := map[agentAddress]string{}
 	for ip, ids := range targets {
-		protected := n.guard.WhyProtected(ctx, ip.String())
+		protected := n.guard.WhyLift(ctx, ip.String()) // the master has accepted the block
 		owners, err := n.guard.Owners(ctx, ids, ip.String())
 		if err != nil {
 			return fmt.Errorf("look up the agents' own addresses: %w", err)

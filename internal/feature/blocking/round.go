@@ -157,7 +157,7 @@ func (f *fleet) take(answers map[string]answer, gaps []fanout.Gap) {
 func (m *Master) endBlocks(ctx context.Context) {
 	active, ended := m.state.sortedBlocks()
 	for _, r := range active {
-		why := m.Node.guard.WhyProtected(ctx, r.IP.String())
+		why := m.Node.guard.WhyLift(ctx, r.IP.String())
 		switch now := wallTime(); {
 		case !now.Before(r.Until):
 			r.State = block.Expired

@@ -1,6 +1,7 @@
 package blocking
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -91,6 +92,7 @@ type world struct {
 	home      confine.Dir
 	machines  []*machine
 	protected map[string]string
+	doubt     string // why any address may be protected
 	links     uint64
 	node      *Node
 	master    *Master
@@ -153,10 +155,13 @@ func (w *world) Hosts(context.Context) (hosts []agentapi.Host, _ error) {
 	return hosts, nil
 }
 
-func (w *world) HasGroup(name string) (bool, error)               { return name != "absent", nil }
-func (w *world) WhyProtected(_ context.Context, ip string) string { return w.protected[ip] }
-func (w *world) Stay(string) listener.Stay                        { return listener.Stay{} }
-func (w *world) Submit(context.Context, []byte) error             { return nil }
+func (w *world) HasGroup(name string) (bool, error) { return name != "absent", nil }
+func (w *world) WhyProtected(_ context.Context, ip string) string {
+	return cmp.Or(w.protected[ip], w.doubt)
+}
+func (w *world) WhyLift(_ context.Context, ip string) string { return w.protected[ip] }
+func (w *world) Stay(string) listener.Stay                   { return listener.Stay{} }
+func (w *world) Submit(context.Context, []byte) error        { return nil }
 
 func (w *world) Owners(_ context.Context, ids []agent.ID, ips ...string) (map[agent.ID]string, error) {
 	owners := map[agent.ID]string{}

@@ -1,5 +1,5 @@
 // Package filecheck validates synchronised files before a master distributes them:
-// client.keys, the ruleset, accepted vulnerabilities, and the agent.conf and expiry of each group
+// client.keys, the ruleset, accepted vulnerabilities, trusted addresses, and the agent.conf and expiry of each group
 // (docs/files.md#repair-a-file-that-is-held-back).
 package filecheck
 
@@ -15,6 +15,7 @@ import (
 	"testudo/internal/analysis/rules/geoip"
 	"testudo/internal/analysis/rules/ruleset"
 	"testudo/internal/analysis/rules/sigma"
+	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/analysis/service"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/config"
@@ -55,7 +56,7 @@ func (c *Checker) Select() func(path string) bool {
 	c.kindOf = c.settings.Kinds(c.cfg.Home)
 	c.oversized = nil
 	return func(file string) bool {
-		return file == layout.Keys || file == accepted.Path ||
+		return file == layout.Keys || file == accepted.Path || file == layout.TrustedList ||
 			isAgentConf(file) || groups.IsExpiryPath(file) || c.isForeignMerged(file) ||
 			ruleset.IsGeoIP(file) || c.kindOf(file) != ruleset.Unused
 	}
@@ -75,6 +76,9 @@ func (c *Checker) isForeignMerged(file string) bool {
 func (c *Checker) CheckSize(file string, size int64) error {
 	if file == accepted.Path {
 		return accepted.CheckSize(size)
+	}
+	if file == layout.TrustedList {
+		return trust.CheckSize(size)
 	}
 	if isAgentConf(file) || groups.IsExpiryPath(file) {
 		return agentConfSize(size)
@@ -119,6 +123,7 @@ func (c *Checker) Check(ctx context.Context, changes []*filesync.Change) {
 			if change.Err != nil { // only a broken list can keep the rules from compiling, so checkRuleset needn't see a valid one
 				ofRuleset = append(ofRuleset, change)
 			}
+		case change.Path == layout.TrustedList: // each node copes with invalid lines
 		case c.kindOf(change.Path) == ruleset.Sigma:
 			change.Err = checkSigma(change.Content)
 		default:

@@ -10,8 +10,10 @@ import (
 	"testing"
 
 	"testudo/internal/agents/vulnerability/accepted"
+	"testudo/internal/analysis/rules/trust"
 	"testudo/internal/cluster/exchange/filesync"
 	"testudo/internal/installation/config"
+	"testudo/internal/installation/layout"
 )
 
 const (
@@ -76,6 +78,7 @@ func TestCheck(t *testing.T) {
 	for _, test := range []struct{ path, content, previous, want string }{
 		{accepted.Path, `{"version":1,"acceptances":[]}`, "", "ok"},
 		{accepted.Path, `{"version":1,"acceptances":[{}]}`, "", "acceptance 1: name a CVE, a package or both"},
+		{layout.TrustedList, "192.0.2.1\n<an invalid line", "", "ok"},
 		{"etc/rules/sigma/a.yml", "title: no rule, but YAML", "", "ok"},
 		{"etc/rules/sigma/a.yml", "title: a\n\tb", "", "line 2: it isn't valid YAML"},
 		{keysPath, twoKeys + "a note\n", "", "ok"},
@@ -161,6 +164,13 @@ func FuzzCheck(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestChecker_HoldsBackAnOversizedTrustedList(t *testing.T) {
+	c := newChecker(t)
+	if !c.Select()(layout.TrustedList) || c.CheckSize(layout.TrustedList, trust.MaxBytes) != nil || c.CheckSize(layout.TrustedList, trust.MaxBytes+1) == nil {
+		t.Error("the workers get a list that they can't read, or miss one that they can")
+	}
 }
 
 func TestChecker_CheckSize(t *testing.T) {

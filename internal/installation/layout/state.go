@@ -88,6 +88,7 @@ var rows = []Row{
 	{SettingsJournal, Archived, ToNode},
 	{LastGoodSettings, Archived, ToNode},
 	{LastGoodRuleset, Archived, ToNode},
+	{LastGoodTrusted, Archived, ToNode},
 	{GeneratedCommands, Archived, ToNode},
 	{Digests, LeftOut, ToNode},
 

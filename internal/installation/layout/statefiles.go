@@ -108,6 +108,8 @@ const (
 	LastGoodSettings = "queue/db/testudo-last-good.json"
 	// LastGoodRuleset holds the files of the last ruleset that loaded.
 	LastGoodRuleset = "queue/db/testudo-ruleset.zip"
+	// LastGoodTrusted holds the last readable list of trusted addresses (docs/reference/active-response.md#trusted-addresses).
+	LastGoodTrusted = "queue/db/testudo-trusted.json"
 	// HistoryDir holds a fixed master's earlier versions of files, including
 	// secrets (docs/reference/configuration.md#history).
 	HistoryDir = "queue/db/testudo-history-files"

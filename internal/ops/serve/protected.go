@@ -68,10 +68,10 @@ func newProtected(cfg *config.Config, log *slog.Logger) *protected {
 
 // guardWithTrust implements firewall.Config.Guard.
 func (p *protected) guardWithTrust(ctx context.Context) firewall.Guard {
-	whyProtected := p.guard(ctx)
-	trusted, err := p.trusted.List()
-	return func(address netip.Addr) string {
-		return cmp.Or(guard.WhyListed(trusted, err, address), whyProtected(address))
+	byMachine := p.guard(ctx)
+	trusted, _ := p.trusted.List() // the node reports the error
+	return func(address netip.Addr) firewall.Protection {
+		return guard.ByList(trusted, address).Or(byMachine(address))
 	}
 }
 
@@ -82,7 +82,9 @@ func (p *protected) guard(ctx context.Context) firewall.Guard {
 	if own, err := net.InterfaceAddrs(); err == nil {
 		p.own = own
 	} else if p.own == nil {
-		return func(netip.Addr) string { return "the addresses of this machine can't be read" }
+		return func(netip.Addr) firewall.Protection {
+			return firewall.Protection{Reason: "the addresses of this machine can't be read", IsDoubt: true}
+		}
 	}
 
 	reasons := map[netip.Addr]string{}
@@ -101,14 +103,15 @@ func (p *protected) guard(ctx context.Context) firewall.Guard {
 
 	proxies := p.cfg.Testudo.TrustedProxies
 	whiteList, _ := guard.NewWhiteList(p.cfg.Analysis.WhiteList) // the node reports invalid entries
-	return func(address netip.Addr) string {
+	return func(address netip.Addr) firewall.Protection {
+		reason := reasons[address]
 		switch {
 		case slices.ContainsFunc(proxies, func(network netip.Prefix) bool { return network.Contains(address) }):
-			return "it is in trusted_proxies"
+			reason = "it is in trusted_proxies"
 		case whiteList.Contains(address.String()):
-			return "it is in <white_list>"
+			reason = "it is in <white_list>"
 		}
-		return reasons[address]
+		return firewall.Protection{Reason: reason}
 	}
 }
 

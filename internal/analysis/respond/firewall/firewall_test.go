@@ -1,11 +1,17 @@
 package firewall
 
 import (
+	"context"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"testudo/internal/installation/layout"
+	"testudo/internal/testkit/check"
 )
 
 func TestNameServers(t *testing.T) {
@@ -30,5 +36,29 @@ func TestSavedBlocks_EndOnTime(t *testing.T) {
 		if got := max(saved.inForce(now)[address].Sub(now), 0); got != want {
 			t.Errorf("%v later, the block has %v left, want %v", later, got, want)
 		}
+	}
+}
+
+// Neither an unreadable file nor a doubt about the protected addresses ends a saved block.
+func TestLoad_KeepsBlocksThroughReadErrors(t *testing.T) {
+	doubted, trusted := netip.MustParseAddr("203.0.113.8"), netip.MustParseAddr("203.0.113.9")
+	guard := func(a netip.Addr) Protection { return Protection{Reason: "a reason", IsDoubt: a == doubted} }
+	c := Config{Home: t.TempDir(), Guard: func(context.Context) Guard { return guard }, Log: check.NewLog().Logger()}
+	path := filepath.Join(c.Home, layout.FirewallBlocks)
+	check.Must(t, os.MkdirAll(filepath.Dir(path), 0o750))
+	until := time.Now().Add(time.Hour)
+	(&server{c: c, blocks: map[netip.Addr]time.Time{doubted: until, trusted: until}}).save()
+
+	check.Must(t, os.Rename(path, path+".aside"), os.Symlink(path, path))
+	s := &server{c: c, blocks: map[netip.Addr]time.Time{}}
+	s.load(t.Context())
+	if !s.isUnloaded {
+		t.Fatal("the unreadable file counts as empty")
+	}
+	check.Must(t, os.Rename(path+".aside", path))
+	s.save()
+	s.load(t.Context())
+	if len(s.blocks) != 1 || s.blocks[doubted].IsZero() || s.isUnloaded {
+		t.Errorf("got the blocks %v", s.blocks)
 	}
 }

@@ -1,6 +1,7 @@
 package firewall
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -34,17 +35,30 @@ func (saved savedBlocks) inForce(now time.Time) map[netip.Addr]time.Time {
 	return blocks
 }
 
-// load takes over the blocks of the previous process.
-func (s *server) load() {
+// load takes over the blocks of the previous process, except those of protected addresses. If the file system
+// fails, the file stays as it is, and check calls load again.
+func (s *server) load(ctx context.Context) {
 	saved, err := statefile.LoadFrom(s.c.Home, blocksFile)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	s.isUnloaded = statefile.MustKeep(err) && !errors.Is(err, statefile.ErrTooNew)
+	switch {
+	case s.isUnloaded:
+		s.failures.Fail(s.c.Log, slog.LevelError, "Can't read the saved blocks; retrying. Until then, they aren't applied, and new ones aren't saved.",
+			slog.Any("err", err))
+	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		s.c.Log.Warn("Can't read the saved blocks; their addresses are free until their next alerts.", slog.Any("err", err))
 	}
-	s.blocks = saved.inForce(time.Now())
+	for address, until := range saved.inForce(time.Now()) {
+		if until.After(s.blocks[address]) && len(s.blocks) < maxBlocks && !s.protection(ctx, address).IsCertain() {
+			s.blocks[address] = until
+		}
+	}
 }
 
 // save writes the blocks for the next process.
 func (s *server) save() {
+	if s.isUnloaded {
+		return
+	}
 	saved := savedBlocks{Version: blocksFile.Version, SavedAt: time.Now()}
 	s.mu.Lock()
 	for address, until := range s.blocks {

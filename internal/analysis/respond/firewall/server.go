@@ -30,8 +30,26 @@ const (
 	GuardLifetime = 2 * time.Second
 )
 
-// Guard returns why a [Plain] address must not be blocked, or "".
-type Guard func(netip.Addr) string
+// Guard says whether a [Plain] address may be blocked.
+type Guard func(netip.Addr) Protection
+
+// Protection says why an address must not be blocked. It is zero if nothing speaks against a block.
+type Protection struct {
+	Reason string // a clause such as "it is a node of the cluster"
+	// IsDoubt is set if the protected addresses can't be read. A doubt prevents a new block, but never lifts one.
+	IsDoubt bool
+}
+
+// IsCertain reports whether the address is known to be protected.
+func (p Protection) IsCertain() bool { return p.Reason != "" && !p.IsDoubt }
+
+// Or returns the stronger of two protections, and p if they are equally strong.
+func (p Protection) Or(other Protection) Protection {
+	if p.Reason == "" || p.IsDoubt && other.IsCertain() {
+		return other
+	}
+	return p
+}
 
 // Plain returns an address without its zone, and an IPv4-mapped address as IPv4.
 func Plain(address netip.Addr) netip.Addr { return address.WithZone("").Unmap() }
@@ -52,6 +70,8 @@ type server struct {
 	failures logging.Recurring
 	changed  chan struct{} // asks for a save
 
+	isUnloaded bool // see load; only the goroutine that checks and saves uses it
+
 	mu      sync.Mutex
 	blocks  map[netip.Addr]time.Time // when each block ends
 	guard   Guard
@@ -62,9 +82,8 @@ type server struct {
 // ends. It then deletes the table. If the process dies instead, the kernel ends each block at its time.
 func Serve(ctx context.Context, listener *unixsock.Listener, c Config) error {
 	defer listener.Close()
-	s := &server{c: c, changed: make(chan struct{}, 1)}
-	s.load()
-	maps.DeleteFunc(s.blocks, func(address netip.Addr, _ time.Time) bool { return s.whyProtected(ctx, address) != "" })
+	s := &server{c: c, changed: make(chan struct{}, 1), blocks: map[netip.Addr]time.Time{}}
+	s.load(ctx)
 	if err := s.createTable(ctx); err != nil {
 		return fmt.Errorf("%w; install nftables, and run this command as root or with CAP_NET_ADMIN", err)
 	}
@@ -133,7 +152,7 @@ func (s *server) change(ctx context.Context, r Request) (reply Reply, err error)
 	if r.Duration <= 0 {
 		delete(s.blocks, r.Address)
 	} else {
-		if reply.Refusal = s.whyProtected(ctx, r.Address); reply.Refusal != "" {
+		if reply.Refusal = s.protection(ctx, r.Address).Reason; reply.Refusal != "" {
 			s.refusals.Log(s.c.Log, slog.LevelWarn, fmt.Sprintf("Refused to block %s: %s.", r.Address, reply.Refusal))
 			return reply, nil
 		} else if !known && len(s.blocks) >= maxBlocks {
@@ -160,10 +179,9 @@ func (s *server) change(ctx context.Context, r Request) (reply Reply, err error)
 	return reply, err
 }
 
-// whyProtected returns why an address must not be blocked, or "".
-func (s *server) whyProtected(ctx context.Context, address netip.Addr) string {
+func (s *server) protection(ctx context.Context, address netip.Addr) Protection {
 	if !address.IsGlobalUnicast() {
-		return "it is a loopback, link-local, multicast or unspecified address"
+		return Protection{Reason: "it is a loopback, link-local, multicast or unspecified address"}
 	}
 	if time.Since(s.guardAt) >= GuardLifetime {
 		s.guard = s.c.Guard(ctx)
@@ -177,12 +195,16 @@ func (s *server) whyProtected(ctx context.Context, address netip.Addr) string {
 func (s *server) check(ctx context.Context) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.isUnloaded {
+		s.load(ctx)
+		wakeup.Notify(s.changed)
+	}
 	for address, until := range s.blocks {
 		if !time.Now().Before(until) {
 			delete(s.blocks, address)
 			s.c.Log.Info("Unblocked an address.", slog.Any("address", address))
-		} else if why := s.whyProtected(ctx, address); why != "" {
-			s.c.Log.Warn(fmt.Sprintf("Unblocking %s early: %s.", address, why))
+		} else if p := s.protection(ctx, address); p.IsCertain() {
+			s.c.Log.Warn(fmt.Sprintf("Unblocking %s early: %s.", address, p.Reason))
 			if _, err := s.change(ctx, Request{Address: address}); err != nil {
 				s.failures.Fail(s.c.Log, slog.LevelError, "Can't unblock an address; retrying.", slog.Any("err", err))
 			}

@@ -66,53 +66,68 @@ func (m *machine) isYoungerThan(age time.Duration) bool { return m != nil && tim
 // New returns the Guard of a node.
 func New(c Config) *Guard { return &Guard{c: c, trusted: trust.NewFile(c.Home)} }
 
-// whyTrusted returns a reason if an address or host name is on the list of trusted addresses, in
-// <white_list>, or a loopback address.
-func (g *Guard) whyTrusted(source string) string {
+// byTrust protects an address or host name that is on the list of trusted addresses, in <white_list>, or
+// a loopback address.
+func (g *Guard) byTrust(source string) firewall.Protection {
 	address, isAddress := ParseAddress(source)
-	if address.IsLoopback() {
-		return "it is a loopback address"
+	switch {
+	case address.IsLoopback():
+		return firewall.Protection{Reason: "it is a loopback address"}
+	case g.currentWhiteList().Contains(source):
+		return firewall.Protection{Reason: "it is in <white_list>"}
+	case !isAddress:
+		return firewall.Protection{}
 	}
-	if g.currentWhiteList().Contains(source) {
-		return "it is in <white_list>"
-	}
-	if !isAddress {
-		return ""
-	}
-	list, err := g.trusted.List()
-	return WhyListed(list, err, address)
+	list, _ := g.trusted.List() // the node reports the error
+	return ByList(list, address)
 }
 
-// WhyListed returns a reason if an address is on the list that trust.File.List has returned with err.
-// While no list can be read, any address may be trusted.
-func WhyListed(list *trust.List, err error, address netip.Addr) string {
+// ByList protects the addresses on a list from trust.File.List. Without a list, any address may be trusted.
+func ByList(list *trust.List, address netip.Addr) firewall.Protection {
 	entry, isTrusted := list.Find(address)
 	switch {
-	case list == nil && err != nil:
-		return "it may be a trusted address, because " + layout.TrustedList + " can't be read"
+	case list == nil:
+		return firewall.Protection{Reason: "it may be a trusted address, because " + layout.TrustedList + " can't be read", IsDoubt: true}
 	case !isTrusted:
-		return ""
+		return firewall.Protection{}
 	case entry.Network.IsSingleIP():
-		return "it is a trusted address"
+		return firewall.Protection{Reason: "it is a trusted address"}
 	}
-	return "it is in the trusted network " + entry.Address()
+	return firewall.Protection{Reason: "it is in the trusted network " + entry.Address()}
 }
 
-// WhyProtected returns a reason if no machine may block an address or host name: because it is trusted,
-// or because it is a node, a trusted proxy or a name server. The first call after a pause can take
-// seconds if the master or a name server doesn't answer.
+// WhyProtected returns a reason if no machine may begin to block an address or host name: because it is trusted,
+// because it is a node, a trusted proxy or a name server, or because that is unknown. The first call after a
+// pause can take seconds if the master or a name server doesn't answer.
 func (g *Guard) WhyProtected(ctx context.Context, source string) string {
-	if reason := g.whyTrusted(source); reason != "" {
-		return reason
+	return g.protection(ctx, source).Reason
+}
+
+// WhyLift is like WhyProtected, for an existing block. It returns "" unless the address is known to be protected.
+func (g *Guard) WhyLift(ctx context.Context, source string) string {
+	if p := g.protection(ctx, source); p.IsCertain() {
+		return p.Reason
 	}
-	return g.WhyNeeded(ctx, source)
+	return ""
 }
 
 // WhyNeeded is like WhyProtected, but only for nodes, trusted proxies and name servers.
 func (g *Guard) WhyNeeded(ctx context.Context, source string) string {
+	return g.byMachine(ctx, source).Reason
+}
+
+func (g *Guard) protection(ctx context.Context, source string) firewall.Protection {
+	p := g.byTrust(source)
+	if p.IsCertain() {
+		return p
+	}
+	return p.Or(g.byMachine(ctx, source))
+}
+
+func (g *Guard) byMachine(ctx context.Context, source string) firewall.Protection {
 	address, isAddress := ParseAddress(source)
 	if !isAddress || g.c.Machine == nil {
-		return ""
+		return firewall.Protection{}
 	}
 	return g.currentMachine(ctx).why(address)
 }

@@ -35,7 +35,9 @@ func TestWhyProtected(t *testing.T) {
 		Home:      home,
 		WhiteList: func() []string { return []string{"10.9.0.0/16", "^gateway$"} },
 		Machine: func(context.Context) firewall.Guard {
-			return func(a netip.Addr) string { return map[string]string{"192.0.2.1": "it is a node"}[a.String()] }
+			return func(a netip.Addr) firewall.Protection {
+				return firewall.Protection{Reason: map[string]string{"192.0.2.1": "it is a node"}[a.String()]}
+			}
 		},
 	})
 	for source, want := range map[string]string{
@@ -55,22 +57,28 @@ func TestWhyProtected(t *testing.T) {
 		}
 	}
 	writeTrusted(t, home, "192.0.2.51\n")
-	if g.whyTrusted("192.0.2.50") != "" || g.whyTrusted("192.0.2.51") == "" {
+	if g.WhyProtected(t.Context(), "192.0.2.50") != "" || g.WhyProtected(t.Context(), "192.0.2.51") == "" {
 		t.Error("a change of the list doesn't apply at once")
 	}
 }
 
-func TestWhyTrusted_UnreadableList(t *testing.T) {
+func TestWhyProtected_UnreadableList(t *testing.T) {
 	home := t.TempDir()
 	writeTrusted(t, home, "192.0.2.50\n")
 	running := New(Config{Home: home})
-	running.whyTrusted("192.0.2.50")
+	running.WhyProtected(t.Context(), "192.0.2.50")
 	writeTrusted(t, home, strings.Repeat("#", 2<<20))
-	if running.whyTrusted("192.0.2.50") == "" || running.whyTrusted("192.0.2.51") != "" {
+	if running.WhyProtected(t.Context(), "192.0.2.50") == "" || running.WhyProtected(t.Context(), "192.0.2.51") != "" {
 		t.Error("the last readable list isn't in use")
 	}
-	if got := New(Config{Home: home}).whyTrusted("192.0.2.51"); !strings.Contains(got, "can't be read") {
+	if got := New(Config{Home: home}).WhyProtected(t.Context(), "192.0.2.51"); !strings.Contains(got, "can't be read") {
 		t.Errorf("without any list: %q", got)
+	}
+	if got := New(Config{Home: home}).WhyLift(t.Context(), "192.0.2.51"); got != "" {
+		t.Errorf("without any list, a block is lifted because %s", got)
+	}
+	if running.WhyLift(t.Context(), "192.0.2.50") == "" {
+		t.Error("the block of a trusted address stays")
 	}
 }
 

@@ -34,7 +34,7 @@ func TestRespond_SparesGuardedAddresses(t *testing.T) {
 	reasons := map[netip.Addr]string{netip.MustParseAddr("192.0.2.1"): "a node", netip.MustParseAddr("2001:db8::1"): "a node"}
 	r := nodeWith("Wazuh v4.7.5").responder(at(local))
 	r.c.Guard = guard.New(guard.Config{Home: t.TempDir(), Machine: func(context.Context) firewall.Guard {
-		return func(a netip.Addr) string { return reasons[a] }
+		return func(a netip.Addr) firewall.Protection { return firewall.Protection{Reason: reasons[a]} }
 	}})
 	for _, source := range []string{"192.0.2.1", "::ffff:192.0.2.1", "::FFFF:c000:201", "2001:DB8:0::1", "192.0.2.2"} {
 		a := alertOf("001", "")

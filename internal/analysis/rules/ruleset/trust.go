@@ -7,7 +7,7 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// TrustedFile is the list of trusted addresses, or the reason why it can't be read.
+// TrustedFile is the list of trusted addresses, and the reason why its file can't be read; see trust.File.List.
 type TrustedFile struct {
 	List *trust.List // may be nil
 	Err  error
@@ -26,6 +26,8 @@ func (l *loading) addTrusted(r *Ruleset) {
 		l.problems = append(l.problems, &Problem{File: layout.TrustedList, Line: line, Text: text, Warning: true, OwnText: true})
 	}
 	switch {
+	case f.Err != nil && f.List != nil:
+		warn(1, fmt.Sprintf("Can't read the trusted addresses, so the last good list stays in effect: %v.", f.Err))
 	case f.Err != nil:
 		warn(1, fmt.Sprintf("Can't read the trusted addresses, so their scans raise alerts: %v.", f.Err))
 	case f.List != nil && len(f.List.Mistakes) > 0:

@@ -59,12 +59,16 @@ func (e Entry) Address() string {
 type Mistake struct {
 	Line int
 	Err  error
+
+	text string
 }
 
 // List is a parsed list. It never changes. A nil List is empty.
 type List struct {
 	Entries  []Entry // in the order of the file
 	Mistakes []Mistake
+	// Kept has the networks at the end of Entries that the file has lost by accident; see File.List.
+	Kept []netip.Prefix
 
 	byNetwork map[netip.Prefix]int // indexes of Entries
 	lengths   []int                // the lengths of the prefixes in use, the longest first
@@ -113,29 +117,37 @@ func Parse(text string) *List {
 	for line := range strings.Lines(text) {
 		number++
 		e, isEntry, err := parseLine(line)
-		_, isRepeated := l.byNetwork[e.Network]
 		switch {
 		case !isEntry:
 		case err != nil:
-			l.addMistake(number, err)
-		case isRepeated:
+			l.addMistake(number, line, err)
+		case l.has(e.Network):
 		case len(l.Entries) == MaxEntries:
-			l.addMistake(number, fmt.Errorf("the list has more than %d entries", MaxEntries))
+			l.addMistake(number, line, fmt.Errorf("the list has more than %d entries", MaxEntries))
 		default:
-			l.byNetwork[e.Network] = len(l.Entries)
-			l.Entries = append(l.Entries, e)
-			l.lengths = append(l.lengths, e.Network.Bits())
+			l.add(e)
 		}
 	}
-	slices.Sort(l.lengths)
-	l.lengths = slices.Compact(l.lengths)
-	slices.Reverse(l.lengths)
 	return l
 }
 
-func (l *List) addMistake(line int, err error) {
+func (l *List) add(e Entry) {
+	l.byNetwork[e.Network] = len(l.Entries)
+	l.Entries = append(l.Entries, e)
+	at, isKnown := slices.BinarySearchFunc(l.lengths, e.Network.Bits(), func(a, b int) int { return b - a })
+	if !isKnown {
+		l.lengths = slices.Insert(l.lengths, at, e.Network.Bits())
+	}
+}
+
+func (l *List) has(network netip.Prefix) bool {
+	_, ok := l.byNetwork[network]
+	return ok
+}
+
+func (l *List) addMistake(number int, line string, err error) {
 	if len(l.Mistakes) < MaxEntries {
-		l.Mistakes = append(l.Mistakes, Mistake{line, err})
+		l.Mistakes = append(l.Mistakes, Mistake{number, err, strings.TrimSpace(line)})
 	}
 }
 

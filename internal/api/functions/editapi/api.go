@@ -33,6 +33,9 @@ type RulesetStore interface {
 
 // Config describes the node that the functions run on. Paths are relative to the home.
 type Config struct {
+	// SaveTrusted saves the last good list of trusted addresses. It may be nil.
+	SaveTrusted func()
+
 	Home    confine.Dir
 	Ruleset RulesetStore
 	Groups  Store

@@ -220,6 +220,10 @@ func (a *API) changeTrusted(ctx context.Context, c *dapi.Call, change func(text 
 	if err != nil {
 		return err
 	}
+	if a.cfg.SaveTrusted != nil {
+		a.cfg.SaveTrusted() // first, so that a recent invalid line doesn't make a removal look like an accident
+		defer a.cfg.SaveTrusted()
+	}
 	writer := dapi.Call{Permissions: rbac.All()} // TrustAction stands for the permissions of an upload
 	err = a.cfg.Ruleset.PutText(ctx, &writer, trustedFile.path, after, func() error {
 		present, err := a.readTrusted()
