@@ -33,6 +33,7 @@ func newMonitor(b *base, db *database, events events, audit *auditLog, roles *ro
 		AlertAfter:  b.cfg.Agents.DisconnectionAlertTime,
 		RemoveAfter: time.Duration(b.cfg.Monitor.DeleteOld) * time.Minute,
 		Remove:      monitor.RemoveThrough(b.cfg.Home, false),
+		MissesNodes: roles.missesNodes,
 		IsEphemeral: db.isEphemeral(b),
 		Removed:     audit.expired,
 	})
@@ -51,6 +52,12 @@ func (s *roleSwitch) term() (sent *ledger.Store, isMaster bool) {
 		return nil, true
 	}
 	return r.tables.Store(monitor.Table), true
+}
+
+// missesNodes implements monitor.Config.MissesNodes.
+func (s *roleSwitch) missesNodes() bool {
+	r := s.latest()
+	return r == nil || r.master == nil || len(r.master.cluster.Absent()) > 0
 }
 
 // newLastStates builds the service with which a master that stops sends its workers the agents'

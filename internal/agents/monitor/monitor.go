@@ -66,6 +66,9 @@ type Config struct {
 	RemoveAfter time.Duration
 	// Remove removes an agent and its key; see RemoveThrough.
 	Remove func(ctx context.Context, id agent.ID) error
+	// MissesNodes reports whether a node is absent. Silent agents may be connected to that node, so none
+	// is removed meanwhile. It may be nil.
+	MissesNodes func() bool
 	// IsEphemeral reports whether an agent's silence and removal raise no event. It may be nil.
 	IsEphemeral func(agent.ID) bool
 	// Removed is called after Remove has succeeded. It may be nil.
@@ -90,6 +93,7 @@ type Monitor struct {
 	informedAt time.Time                  // the end of Config.Grace
 
 	workerAt time.Time // when the node was last seen to be a worker; zero if never
+	missedAt time.Time // when a node was last seen to be absent; zero if never
 
 	failing logging.Recurring
 }

@@ -228,6 +228,22 @@ func TestMonitor_RemovesOldAgents(t *testing.T) {
 	})
 }
 
+// An agent may be connected to a node that the master can't reach.
+func TestMonitor_RemovesNoAgentWhileANodeIsAbsent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var isAbsent atomic.Bool
+		isAbsent.Store(true)
+		w := start(t, Config{Report: true, RemoveAfter: 10 * time.Minute, Grace: 3 * time.Minute, MissesNodes: isAbsent.Load})
+		w.status(1, agent.Disconnected)
+		time.Sleep(time.Hour)
+		isAbsent.Store(false)
+		time.Sleep(2 * time.Minute)
+		w.check(started)
+		time.Sleep(3 * time.Minute)
+		w.check("1:wazuh-monitord:ossec: Agent removed: 'web-any'.")
+	})
+}
+
 // A new master counts RemoveAfter from its takeover. An agent that left this node long ago
 // may have been connected to the old master until then.
 func TestMonitor_CountsFromTheTakeover(t *testing.T) {

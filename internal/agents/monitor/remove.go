@@ -25,6 +25,12 @@ func (m *Monitor) removeOld(ctx context.Context, now time.Time) error {
 	if !m.workerAt.IsZero() && now.Sub(m.workerAt) < m.c.RemoveAfter {
 		return nil
 	}
+	if m.c.MissesNodes != nil && m.c.MissesNodes() {
+		m.missedAt = now
+	}
+	if now.Sub(m.missedAt) <= m.c.Grace { // a returning node needs that time to report its agents
+		return nil
+	}
 	old, err := m.disconnectedFor(ctx, m.c.RemoveAfter)
 	if err != nil {
 		return err

@@ -220,6 +220,19 @@ func TestHistory_SurvivesElectionAndFailover(t *testing.T) {
 	f.wantFiles("a0\n", "")
 }
 
+// The first elected master moves the versions into the ledger. It deletes none while it can't read them all.
+func TestOpenStore_KeepsVersionsThatItCannotRead(t *testing.T) {
+	f := newFixture(t)
+	f.edit(ruleA, "a1\n")
+	home := f.cfg.Home
+	check.Must(t, home.MkdirAll(localPath(digest(manifest.DigestOf([]byte("unreadable")))), 0o750))
+	_, err := openStore(t.Context(), home, ledgertest.Master(home, new(ledgertest.Ledger).Elect()))
+	_, gone := home.Stat(layout.HistoryDir)
+	if err == nil || gone != nil {
+		t.Errorf("got the error %v, and %v for the directory", err, gone)
+	}
+}
+
 func TestRollback(t *testing.T) {
 	f := newFixture(t)
 	f.refuses(Request{Op: OpRollback}, "no change yet")

@@ -180,17 +180,13 @@ func openStore(ctx context.Context, home confine.Dir, tables *ledger.Tables) (*s
 			s.setStored(digest(r.Content), true)
 		}
 	}
-	local, _ := fs.ReadDir(home.FS(), layout.HistoryDir) // versions that can't be listed count as gone
+	local, err := fs.ReadDir(home.FS(), layout.HistoryDir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
 	for _, f := range local {
-		d, err := manifest.ParseDigest(f.Name())
-		if err != nil {
-			_ = home.Remove(path.Join(layout.HistoryDir, f.Name())) // left by a crash
-		} else if lease == nil {
-			s.setStored(digest(d), true)
-		} else if content, err := home.ReadFile(localPath(digest(d))); err == nil && manifest.DigestOf(content) == d {
-			if err := s.put(digest(d), content); err != nil {
-				return nil, err
-			}
+		if err := s.adoptLocal(f.Name()); err != nil {
+			return nil, err
 		}
 	}
 	if lease == nil || len(local) == 0 {
@@ -200,6 +196,26 @@ func openStore(ctx context.Context, home confine.Dir, tables *ledger.Tables) (*s
 		return nil, err
 	}
 	return s, home.RemoveAll(layout.HistoryDir)
+}
+
+// adoptLocal takes over a file in layout.HistoryDir. An unreadable one is an error, because openStore may
+// delete the directory next.
+func (s *store) adoptLocal(name string) error {
+	d, err := manifest.ParseDigest(name)
+	isVersion := err == nil
+	switch {
+	case !isVersion:
+		_ = s.home.Remove(path.Join(layout.HistoryDir, name)) // left by a crash
+		return nil
+	case s.lease == nil:
+		s.setStored(digest(d), true)
+		return nil
+	}
+	content, err := s.home.ReadFile(localPath(digest(d)))
+	if err != nil || manifest.DigestOf(content) != d {
+		return err
+	}
+	return s.put(digest(d), content)
 }
 
 func localPath(d digest) string { return path.Join(layout.HistoryDir, d.String()) }

@@ -175,7 +175,7 @@ func monitorOptionFields() []field {
 		{path: "monitord.monitor_agents", max: 1, at: func(c *Config) any { return &c.Monitor.Report },
 			doc: "Send events about disconnected agents. 0 also turns monitord.delete_old_agents off."},
 		{path: "monitord.delete_old_agents", max: 9600, at: func(c *Config) any { return &c.Monitor.DeleteOld },
-			doc: "Minutes after which disconnected agents are removed; 0 is never."},
+			doc: "Minutes after which disconnected agents are removed; 0 is never. No agent is removed while a node is absent."},
 	}
 }
 

@@ -11,7 +11,10 @@ import (
 )
 
 // Positions tells a retention which files the destinations of a stopped node still need.
-type Positions struct{ all forwarders }
+type Positions struct {
+	all          forwarders
+	isUnreadable bool // the positions can't be listed, so any file may be needed
+}
 
 // LoadPositions reads the saved positions of a home. A destination whose position is unreadable
 // needs all files. mirrors holds the destinations that keep their own positions.
@@ -19,7 +22,8 @@ func LoadPositions(home string, mirrors ...Destination) (p Positions) {
 	for _, d := range mirrors {
 		p.all = append(p.all, &Forwarder{d: d})
 	}
-	entries, _ := os.ReadDir(filepath.Join(home, layout.NotifyPositions)) // without it, no destination has run
+	entries, err := os.ReadDir(filepath.Join(home, layout.NotifyPositions))
+	p.isUnreadable = err != nil && !isMissing(err) // without the directory, no destination has run
 	for _, entry := range entries {
 		if path.Ext(entry.Name()) != stateSuffix {
 			continue
@@ -33,7 +37,12 @@ func LoadPositions(home string, mirrors ...Destination) (p Positions) {
 }
 
 // WaitingFor is like Pool.WaitingFor.
-func (p Positions) WaitingFor(path string) []string { return p.all.waitingFor(path) }
+func (p Positions) WaitingFor(path string) []string {
+	if p.isUnreadable {
+		return []string{"the destinations in the unreadable " + layout.NotifyPositions}
+	}
+	return p.all.waitingFor(path)
+}
 
 // IsSettled returns true, because saved positions don't move.
 func (Positions) IsSettled() bool { return true }

@@ -2,12 +2,14 @@ package ruleset
 
 import (
 	"bytes"
+	"errors"
 	"io/fs"
 	"os"
 	"path"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 
 	"testudo/internal/analysis/rules/rulexml"
 	"testudo/internal/installation/layout"
@@ -28,7 +30,7 @@ func IsListPath(name string) bool {
 // files below layout.ListsDir that a rule uses. It reads only the rule files that have changed.
 func (s Settings) UsedLists(home string) []string {
 	named := s.ListPaths()
-	if entries, _ := os.ReadDir(InHome(home, layout.ListsDir)); len(entries) == 0 {
+	if entries, err := os.ReadDir(InHome(home, layout.ListsDir)); len(entries) == 0 && !mayExist(err) {
 		return named
 	}
 	xmlFiles, _ := s.rules().files(home) // Read reports both errors
@@ -134,8 +136,15 @@ func (u ListUses) find(home string, known []string) []string {
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(name string) bool {
 		info, err := os.Stat(InHome(home, name))
-		return err != nil || !info.Mode().IsRegular() || slices.Contains(known, name)
+		isList := mayExist(err) || err == nil && info.Mode().IsRegular()
+		return !isList || slices.Contains(known, name)
 	})
+}
+
+// mayExist reports whether an error leaves open that a file exists. Such a list counts as unreadable rather
+// than as deleted, so that a node keeps its last good ruleset.
+func mayExist(err error) bool {
+	return errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ESTALE) || errors.Is(err, syscall.ELOOP)
 }
 
 // filesOfPlaceholders returns a file for each placeholder that no known list serves. Of several
