@@ -81,8 +81,7 @@ func explainAgents(p *recovery.Plan) (text string) {
 	}
 	lost, returning := p.ChangedAgents()
 	if len(returning) > 0 {
-		count := terminal.Plural(len(returning), "removed agent")
-		text += fmt.Sprintf("The restore brings back %s: %.200s.\n", count, list(returning))
+		text += clustercmd.AgentsComeBack(returning)
 	} else if len(lost) == 0 && !p.IsSameDisk() {
 		text += clustercmd.LaterChangesUnknown + ids
 	}

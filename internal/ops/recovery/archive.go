@@ -6,9 +6,12 @@ import (
 	"context"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
+	"testudo/internal/installation/layout"
 	"testudo/internal/ops/backup"
+	"testudo/internal/platform/sorted"
 )
 
 // Archive describes an archive that has been verified.
@@ -50,4 +53,19 @@ func agentsIn(keys []byte) map[string]bool {
 		}
 	}
 	return agents
+}
+
+// ReturningAgents returns the ID and name of each agent that has a key in the archive, and none in the home dir.
+func (a *Archive) ReturningAgents(dir string) []string {
+	keys, _ := os.ReadFile(filepath.Join(dir, layout.Keys)) // an empty directory has none
+	return agentsExcept(a.Keys, keys)
+}
+
+// agentsExcept returns the sorted agents of one client.keys that another lacks.
+func agentsExcept(keys, other []byte) []string {
+	agents := agentsIn(keys)
+	for agent := range agentsIn(other) {
+		delete(agents, agent)
+	}
+	return sorted.Keys(agents)
 }

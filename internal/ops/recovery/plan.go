@@ -6,14 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"sort"
 
 	"testudo/internal/feature/alertcoverage"
 	"testudo/internal/installation/layout"
 	"testudo/internal/installation/ledger"
 	"testudo/internal/ops/backup"
 	"testudo/internal/ops/localnode"
-	"testudo/internal/platform/sorted"
 	"testudo/internal/platform/terminal"
 )
 
@@ -65,20 +63,14 @@ func (p *Plan) IsRunning() bool { return p.process != nil }
 // that gets its key back. A new disk knows neither.
 func (p *Plan) ChangedAgents() (lost, returning []string) {
 	keys, _ := os.ReadFile(filepath.Join(p.Dir, layout.Keys)) // an empty directory has none
-	newer := agentsIn(keys)
 	restored := p.archive.Keys
 	if p.KeysFile != "" {
 		restored = p.target.Extra[layout.Keys]
 	}
-	knowsRemovals := p.target.IsSameDisk || len(newer) > 0
-	for agent := range agentsIn(restored) {
-		if knowsRemovals && !newer[agent] {
-			returning = append(returning, agent)
-		}
-		delete(newer, agent)
+	if knowsRemovals := p.target.IsSameDisk || len(agentsIn(keys)) > 0; knowsRemovals {
+		returning = agentsExcept(restored, keys)
 	}
-	sort.Strings(returning)
-	return sorted.Keys(newer), returning
+	return agentsExcept(keys, restored), returning
 }
 
 // IsSameDisk reports whether the home has run on since the backup.

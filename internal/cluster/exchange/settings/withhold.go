@@ -69,9 +69,7 @@ func withholdEnrolment(restored, present *confedit.Draft) (note string, _ error)
 	needsOtherCertificate := now.AgentCA != "" && now.AgentCA != then.AgentCA
 	password := passwordIn(present)
 	switch {
-	case isClosed(then):
-		return "", nil
-	case isClosed(now) || needsOtherCertificate:
+	case !isClosed(then) && (isClosed(now) || needsOtherCertificate):
 		return "Enrolment was restricted since the backup, so it gets a new password; 'testudo agents setup' prints it.",
 			restored.Set(enrolmentPassword, rand.Text())
 	case password == "" || password == passwordIn(restored):
