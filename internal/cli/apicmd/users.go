@@ -129,7 +129,7 @@ func (c *usersShowCmd) Run(e *command.Env) error {
 func (r userReport) text(width int) string {
 	text := fmt.Sprintf("User %s, id %d\nRoles: %s\n", terminal.Printable(r.User), r.ID, r.roles())
 	if r.IsLocked {
-		text += "Locked by a restore. To unlock the user, set a password with 'testudo users password'.\n"
+		text += "Locked by a restore. To unlock the user, set a password with 'testudo users password USER'.\n"
 	}
 	if r.RunAs {
 		text += "May log in on behalf of others (run_as).\n"
