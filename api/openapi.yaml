@@ -1338,7 +1338,7 @@ paths:
       summary: Register an agent with a given ID and key
       description: >-
         Use it to move an agent from another manager. A missing ID or key is generated. With
-        `force`, the agent may replace one with the same name, address or ID.
+        `force.enabled`, the agent may replace one with the same name, address or ID.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -14526,7 +14526,7 @@ components:
           type: string
           format: alphanumeric_symbols
         force:
-          description: As in `POST /agents/insert`, but off by default.
+          description: As in `POST /agents/insert`.
       additionalProperties: false
 
     CreateGroupBody:
@@ -14570,7 +14570,7 @@ components:
             enabled:
               description: Whether it may replace one at all.
               type: boolean
-              default: true
+              default: false
             disconnected_time:
               description: Replace only a disconnected agent.
               type: object

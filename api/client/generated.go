@@ -87,7 +87,7 @@ type Action struct {
 
 // AddAgentBody defines model for AddAgentBody.
 type AddAgentBody struct {
-	// Force As in `POST /agents/insert`, but off by default.
+	// Force As in `POST /agents/insert`.
 	Force any `json:"force,omitempty,omitzero"`
 
 	// IP The address or network that the agent may connect from. The default is `any`.
@@ -1668,7 +1668,7 @@ type InsertAgentBody struct {
 		} `json:"disconnected_time,omitempty,omitzero"`
 
 		// Enabled Whether it may replace one at all.
-		Enabled *bool `json:"enabled,omitempty"`
+		Enabled bool `json:"enabled,omitempty,omitzero"`
 	} `json:"force,omitempty,omitzero"`
 
 	// ID The ID for the agent.
@@ -8531,7 +8531,7 @@ func (c *Client) RestartGroupAgents(ctx context.Context, groupID string, params 
 
 // InsertAgent calls POST /agents/insert: register an agent with a given ID and key.
 //
-// Use it to move an agent from another manager. A missing ID or key is generated. With `force`, the agent may replace one with the same name, address or ID.
+// Use it to move an agent from another manager. A missing ID or key is generated. With `force.enabled`, the agent may replace one with the same name, address or ID.
 func (c *Client) InsertAgent(ctx context.Context, params *InsertAgentParams, body InsertAgentBody) (*NewAgentAnswer, error) {
 	return call[NewAgentAnswer](ctx, c, request{method: "POST", path: "/agents/insert", params: params, contentType: "application/json", body: body})
 }

@@ -845,7 +845,7 @@ var operations = []*Operation{
 			{Name: "name", Required: true, Schema: Schema{Type: "string", Format: "names"}},
 			{Name: "ip", Schema: Schema{Type: "string", Format: "alphanumeric_symbols"}},
 			{Name: "force", Schema: Schema{Type: "object", Members: []Member{
-				{Name: "enabled", Schema: Schema{Type: "boolean", Default: "true"}},
+				{Name: "enabled", Schema: Schema{Type: "boolean", Default: "false"}},
 				{Name: "disconnected_time", Schema: Schema{Type: "object", Members: []Member{
 					{Name: "enabled", Schema: Schema{Type: "boolean", Default: "true"}},
 					{Name: "value", Schema: Schema{Type: "string", Format: "timeframe", Default: "\"1h\""}},

@@ -51,16 +51,16 @@ func (x *Changes) askEnrolment(ctx context.Context, request enrolment.Message, r
 }
 
 type addArgs struct {
-	Name  string     `json:"name"`
-	ID    *string    `json:"agent_id"`
-	Key   *string    `json:"key"`
-	IP    *string    `json:"ip"`
-	Force *forceArgs `json:"force"`
+	Name  string    `json:"name"`
+	ID    *string   `json:"agent_id"`
+	Key   *string   `json:"key"`
+	IP    *string   `json:"ip"`
+	Force forceArgs `json:"force"`
 }
 
 // forceArgs are the conditions under which a new agent replaces a conflicting one.
 type forceArgs struct {
-	Enabled      *bool `json:"enabled"`
+	Enabled      bool `json:"enabled"`
 	Disconnected *struct {
 		Enabled *bool           `json:"enabled"`
 		Value   json.RawMessage `json:"value"`
@@ -143,13 +143,11 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 		}
 		n.Key = agent.NewSecret(*a.Key)
 	}
-	if a.Force != nil {
-		rules, ok := a.Force.withDefaults()
-		if !ok {
-			return wrong("force", "replacement rule")
-		}
-		n.Force = &rules
+	rules, ok := a.Force.withDefaults()
+	if !ok {
+		return wrong("force", "replacement rule")
 	}
+	n.Force = &rules // without it, the rules of <auth> would replace agents
 	return n, nil
 }
 
@@ -158,9 +156,7 @@ func (a addArgs) check() (n enrolment.Arguments, err error) {
 // duration is invalid.
 func (f *forceArgs) withDefaults() (e enrolment.Force, ok bool) {
 	e, ok = enrolment.DefaultForce(), true
-	if f.Enabled != nil {
-		e.Enabled = *f.Enabled
-	}
+	e.Enabled = f.Enabled
 	if f.Registered != nil {
 		e.AfterRegistration, ok = enrolment.ParseTime(f.Registered)
 	}

@@ -20,13 +20,13 @@ func TestAddAgent(t *testing.T) {
 	want := `{"data":{"id":"013","key":"` + base64.StdEncoding.EncodeToString([]byte("013 h13 10.9.0.0/16 "+key)) + `"}}`
 	for _, args := range []string{
 		`{"name": "h13", "agent_id": null, "key": null, "ip": "any", "force": null}`,
-		`{"name": "h13", "ip": "10.9.0.0/16", "force": {"enabled": false}}`,
-		`{"name": "h13", "agent_id": "13", "key": "` + key + `", "ip": "fdb9::99cd", "force": {"disconnected_time": {"value": "1d"}, "after_registration_time": 5}}`,
+		`{"name": "h13", "ip": "10.9.0.0/16", "force": {"after_registration_time": "1h"}}`,
+		`{"name": "h13", "agent_id": "13", "key": "` + key + `", "ip": "fdb9::99cd", "force": {"enabled": true, "disconnected_time": {"value": "1d"}, "after_registration_time": 5}}`,
 	} {
 		w.expect(apiCall{function: add, args: args}, want)
 	}
 	diff := cmp.Diff([]string{
-		`{"arguments":{"name":"h13","ip":"any"},"function":"add"}`,
+		`{"arguments":{"name":"h13","ip":"any","force":{"disconnected_time":{"enabled":true,"value":3600},"enabled":false,"key_mismatch":true,"after_registration_time":3600}},"function":"add"}`,
 		`{"arguments":{"name":"h13","ip":"10.9.0.0/16","force":{"disconnected_time":{"enabled":true,"value":3600},"enabled":false,"key_mismatch":true,"after_registration_time":3600}},"function":"add"}`,
 		`{"arguments":{"name":"h13","ip":"fdb9::99cd","key":"` + key + `","id":"013","force":{"disconnected_time":{"enabled":true,"value":86400},"enabled":true,"key_mismatch":true,"after_registration_time":5}},"function":"add"}`,
 	}, r.requests)

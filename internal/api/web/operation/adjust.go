@@ -76,8 +76,7 @@ func guardAgentChange(b *binder, args *result.Object) error {
 }
 
 // completeNewAgent renames the argument "id" to "agent_id", and fills in the defaults of
-// "force", the conditions for replacing an existing agent. If "force" is absent, only POST
-// /agents/insert replaces agents.
+// "force", the conditions for replacing an existing agent. The defaults replace no agent.
 func completeNewAgent(b *binder, args *result.Object) error {
 	insert := contract.Find(http.MethodPost, "/agents/insert")
 	if id := args.Get("id"); id != nil {
@@ -85,12 +84,8 @@ func completeNewAgent(b *binder, args *result.Object) error {
 		set(args, "id", nil)
 	}
 	force := args.Get("force")
-	switch {
-	case force != nil:
-	case b.op == insert:
+	if force == nil {
 		force = json.RawMessage(`{}`)
-	default:
-		force = json.RawMessage(`{"enabled": false}`)
 	}
 	if id := args.Get("agent_id"); id != nil {
 		if err := (checker{}).value(memberSchema(insert, "id"), "agent_id", id); err != nil {
