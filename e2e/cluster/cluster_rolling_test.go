@@ -127,6 +127,7 @@ func initAgain(t *testing.T, n *localcluster.Node) {
 		}
 	}
 	e2e.Put(t, n, "etc/rules/door.xml", doorRule)
+	e2e.Put(t, n, "etc/local_internal_options.conf", "auth.open_enrolment=1\n") // the release before must ignore it
 }
 
 func (u *rollingUpgrade) wasKilled(server fakeagent.Server, since time.Time) bool {

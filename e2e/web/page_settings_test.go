@@ -138,6 +138,14 @@ func testEnrolmentForm(t *testing.T, admin *siteUser, other *apitest.Node) {
 
 	expectView(t, admin.saveForm("enrolment", "clear:enrolment.password", "on"), 200, "Saved.", "Use a random password")
 	admin.awaitItem("enrolment", "todo")
+	isConfirmed := func() bool { return strings.Contains(other.Read(layout.LocalInternalOptions), "open_enrolment=1") }
+	if isConfirmed() {
+		t.Error("open enrolment is confirmed, although a password was set since")
+	}
+	expectView(t, admin.saveForm("enrolment", "keep-open", "1"), 200, "In force on master-node, worker1, worker2.", "!Keep enrolment open")
+	if !isConfirmed() {
+		t.Errorf("%s lacks the confirmation", other.Name)
+	}
 	expectView(t, admin.saveForm("enrolment", "random", "1"), 200, "Saved.", "!Use a random password")
 	admin.awaitItem("enrolment", "done")
 }

@@ -15,6 +15,16 @@ import (
 	"testudo/internal/testkit/shortdir"
 )
 
+func TestPeers_FoundGeneratesPasswordAndNoKey(t *testing.T) {
+	p := setup.Peer{Dir: filepath.Join(shortdir.New(t), "h"), Host: "n1", Notice: func(string) {}}
+	check.Must(t, p.Found(t.Context()))
+	cfg, problems := config.Load(config.LoadOptions{Home: p.Dir})
+	password, err := os.ReadFile(filepath.Join(p.Dir, "etc/authd.pass"))
+	if err != nil || len(password) < 20 || !cfg.Auth.UsePassword || cfg.Cluster.Key != "" || config.HasErrors(problems) {
+		t.Errorf("password of %d bytes (%v), required %t, problems %v", len(password), err, cfg.Auth.UsePassword, problems)
+	}
+}
+
 func TestPeers_FoundKeepsEnrolmentClosedAndNoPasswords(t *testing.T) {
 	var said strings.Builder
 	dirs := mounted.Dirs{Secrets: t.TempDir()}

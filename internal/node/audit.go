@@ -94,11 +94,15 @@ func (s *auditLog) enrolled(c registrar.Change) {
 	if c.IsRemoval {
 		e.Title = "Remove agents"
 	}
+	if c.IsRestricted {
+		e.Change = audit.Anonymous.Titled("Enrol agent without a credential")
+	}
 	e.Address, _ = netip.ParseAddr(c.Client) // Wazuh's workers state none
 	var pairs audit.Pairs
 	pairs.Add("agent", c.Name)
 	pairs.Add("id", c.ID)
 	pairs.Add("groups", c.Groups...)
+	pairs.Add("withheld", c.Withheld...)
 	pairs.Add("replaces", c.Replaced...)
 	e.Object = pairs.String()
 	s.trail.Record(e)

@@ -43,7 +43,9 @@ func newEnrolment(ctx context.Context, b *base, refused *refusals.Table, roles *
 	s.refused, s.proxy = refused, b.proxyGate("enrolment", "Enrolment")
 	s.ports.parts = s.newParts(b, "enrolment")
 	s.show(snapshotOf("enrolment", func() *statusview.Enrolment { return s.statusIn(roles.latest()) }))
-	s.applies("rules of enrolment", func(c *config.Config) []any { return []any{&c.Auth.Force, &c.Auth.Purge, &c.Auth.KeyRequest} }, nil)
+	s.applies("rules of enrolment", func(c *config.Config) []any {
+		return []any{&c.Auth.Force, &c.Auth.Purge, &c.Auth.KeyRequest, &c.Auth.OpenConfirmed}
+	}, nil)
 	s.applies("enrolment", func(c *config.Config) []any {
 		a, set := &c.Auth, &c.Testudo.Enrolment
 		return []any{
@@ -171,7 +173,7 @@ func (b *base) authSettings() enrolment.Settings {
 	a := &b.current().Auth
 	s := enrolment.Settings{
 		Port: a.Port, Disabled: a.Disabled, RemoteEnrollment: a.RemoteEnrollment, IPv6: a.IPv6,
-		UseSourceIP: a.UseSourceIP, Purge: a.Purge, UsePassword: a.UsePassword,
+		UseSourceIP: a.UseSourceIP, Purge: a.Purge, UsePassword: a.UsePassword, OpenConfirmed: a.OpenConfirmed,
 		VerifyHost: a.VerifyHost, AutoNegotiate: a.AutoNegotiate, Ciphers: a.Ciphers, AgentCA: a.AgentCA,
 		Certificate: a.Certificate, Key: a.CertificateKey, AllowHigherVersions: a.HigherVersions,
 		Force: enrolment.Force(a.Force),

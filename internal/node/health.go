@@ -23,6 +23,7 @@ func newHealth(b *base, roles *roleSwitch, events events, whyNotReady func() str
 		Unread:      func() []string { return b.restarts.State().Unread },
 		WhyNotReady: whyNotReady,
 		Obstacles:   preflight.Obstacles,
+		Enrolment:   roles.openEnrolment,
 		Identity:    b.identity,
 		Notifier:    b.notifier,
 		Health:      b.health,

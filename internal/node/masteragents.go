@@ -15,6 +15,7 @@ import (
 	"testudo/internal/cluster/exchange/sendsync"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/feature/openenrolment"
 	"testudo/internal/installation/config"
 	"testudo/internal/installation/errcode"
 )
@@ -34,6 +35,8 @@ func (s *roleRunner) masterEnrolment(_ context.Context, r *role) (p rolePart, _ 
 	if err != nil {
 		s.log.Warn("Can't read the host name; an agent may be able to enrol under it", "error", err)
 	}
+	open := &openenrolment.Master{Settings: s.current, Workers: func() []member.Member { return m.members() }, Calls: r}
+	r.openEnrolment = open.Conditions
 	m.registrar = registrar.NewMaster(registrar.MasterConfig{
 		Keys:          m.keys,
 		Agents:        s.db.rows,
@@ -45,13 +48,14 @@ func (s *roleRunner) masterEnrolment(_ context.Context, r *role) (p rolePart, _ 
 		Confirmations: s.confirmations,
 		Clock:         s.clock,
 		Changed:       s.audit.enrolled,
+		IsOpenAt:      open.IsOpenAt,
 		IsEphemeral:   s.db.isEphemeral(s.base),
 		Log:           s.log,
 		Metrics:       s.metrics,
 		Health:        r.health,
 	})
 	r.registrar = m.registrar
-	p.tasks = append(p.tasks, task{"enrolment", m.registrar.Run})
+	p.tasks = append(p.tasks, task{"enrolment", m.registrar.Run}, task{"open enrolment", open.Run})
 	return p, nil
 }
 
@@ -108,7 +112,7 @@ func (s *roleRunner) masterDaemons(_ context.Context, r *role) (p rolePart, _ er
 	if m.registrar != nil {
 		c.IsOff = func(daemon string) bool { return daemon == authd && !s.current().Enrols() }
 		c.Embedded[authd] = m.registrar.AnswerWorker
-		c.Features = []string{session.FeatureEnrol, session.FeatureOrder}
+		c.Features = []string{session.FeatureEnrol, session.FeatureOrder, session.FeatureOpen}
 	}
 	if s.plan.AcceptsAgents() {
 		c.Embedded[remoted] = func(ctx context.Context, _ string, message []byte) []byte { return s.askListener(ctx, message) }

@@ -70,6 +70,8 @@ type role struct {
 	section     func() *config.Cluster
 	reportDrops func(context.Context, agentdrops.Report) error
 
+	openEnrolment func() status.Conditions // nil if enrolment is external
+
 	life    context.Context // ends when the role stops taking calls
 	end     context.CancelFunc
 	calls   sync.WaitGroup // calls under way; see roleSwitch

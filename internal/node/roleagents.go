@@ -11,6 +11,7 @@ import (
 	"testudo/internal/agents/link/control"
 	"testudo/internal/installation/agent"
 	"testudo/internal/platform/lifecycle"
+	"testudo/internal/platform/status"
 )
 
 // This file holds the calls that services make to the current role on behalf of agents.
@@ -18,6 +19,15 @@ import (
 // enrolWait is how long an enrolment waits while the node has no role, for example while it
 // takes over as the master. A worker tries for about as long to reach its master.
 const enrolWait = 9 * time.Second
+
+// openEnrolment returns the condition about unconfirmed open enrolment, if this node must report it.
+func (s *roleSwitch) openEnrolment() status.Conditions {
+	r := s.latest()
+	if r == nil || r.openEnrolment == nil {
+		return nil
+	}
+	return r.openEnrolment()
+}
 
 // Register implements enrolport.Registrar. If the role ends during a request, Register
 // retries with the next role, unless the request has been abandoned. A retry is safe: it

@@ -21,8 +21,9 @@ import (
 func newTokens(b *base, audit *auditLog, roles *roleSwitch) *auth.Service {
 	access := b.cfg.API.Access
 	return auth.New(auth.Config{
-		Home: b.home, Calls: roles, HasIdentity: b.identity.Has, SSO: func() config.SSO { return b.current().SSO },
-		MaxAttempts: access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
+		Home: b.home, Calls: roles, SSO: func() config.SSO { return b.current().SSO },
+		NeedsPageSecret: func() bool { return b.identity.Has() || b.cfg.Cluster.Key == "" },
+		MaxAttempts:     access.LoginAttempts, BlockTime: time.Duration(access.BlockTime) * time.Second,
 		Audit: audit.trail, Log: b.taskLog("API"), Metrics: b.metrics, Health: b.health,
 	})
 }

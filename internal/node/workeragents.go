@@ -11,8 +11,10 @@ import (
 	"testudo/internal/cluster/exchange/agentinfo"
 	"testudo/internal/cluster/transport/member"
 	"testudo/internal/cluster/transport/session"
+	"testudo/internal/feature/openenrolment"
 	"testudo/internal/installation/agent"
 	"testudo/internal/installation/config"
+	"testudo/internal/platform/status"
 )
 
 // This file has the parts of a worker that deal with agents.
@@ -32,9 +34,18 @@ func (s *roleRunner) workerEnrolment(_ context.Context, r *role) (p rolePart, _ 
 		options := keystore.Options{Table: s.keys, Log: s.taskLog("Enrolment")}
 		p.lateTasks = []task{{"edited keys", keystore.KeepEdits(s.home, options, r.hasFiles)}}
 	}
+	masterRestricts := func() bool { return w.daemons.PeerHas(session.FeatureOpen) }
+	r.openEnrolment = func() status.Conditions {
+		cfg := s.current()
+		if !cfg.IsEnrolmentOpen() || cfg.Auth.OpenConfirmed || !w.isConnected() || masterRestricts() {
+			return nil
+		}
+		return openenrolment.Conditions(cfg.Cluster.NodeName)
+	}
 	forwarder := registrar.NewWorker(registrar.WorkerConfig{
 		Ask: w.enrolments.Ask, NextMaster: w.daemons.NextMaster, Learn: w.learnKey,
-		MasterHolds:   func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
+		MasterHolds:     func() bool { return w.daemons.PeerHas(session.FeatureEnrol) },
+		MasterRestricts: masterRestricts, Keys: w.keys, Changed: s.audit.enrolled,
 		Confirmations: s.confirmations, Settings: s.authSettings, Log: s.log, Metrics: s.metrics,
 	})
 	r.registrar = forwarder

@@ -147,6 +147,12 @@ func (c *settingsCard) OffersRandom() bool {
 	return in != nil && !in.IsSet && !in.IsLocked
 }
 
+// OffersOpen reports whether the form has the button that confirms open enrolment.
+func (c *settingsCard) OffersOpen() bool {
+	in := c.input(openEnrolment)
+	return c.OffersRandom() && in != nil && in.Value != "true" && !in.IsLocked
+}
+
 // IsEverywhere reports whether the change is in force on all nodes, without a warning.
 func (c *settingsCard) IsEverywhere() bool { return isEverywhere(c.Outcome) }
 
@@ -197,6 +203,10 @@ func (c *settingsCard) changes(r *request) []settingsapi.KeyChange {
 		change, isChanged := in.change(r.PostForm)
 		if in.Key == enrolmentPassword && r.PostForm.Has("random") && change.Version != "" {
 			change.Values, change.Unset = []string{rand.Text()}, false
+			isChanged = true
+		}
+		if in.Key == openEnrolment && r.PostForm.Has("keep-open") && change.Version != "" {
+			change.Values, change.Unset = []string{"true"}, false
 			isChanged = true
 		}
 		if isChanged {

@@ -30,6 +30,7 @@ type settingsField struct {
 
 const (
 	enrolmentPassword = "enrolment.password" //nolint:gosec // a key's name
+	openEnrolment     = "enrolment.open"
 	sigmaHQ           = "https://github.com/SigmaHQ/sigma/releases/latest/download/sigma_all_rules.zip"
 	noLimit           = "No limit"
 )
@@ -42,6 +43,8 @@ var settingsForms = []settingsForm{
 			{key: enrolmentPassword, label: "Password"},
 			{key: "enrolment.enabled", label: "Let agents enrol over the network", isRare: true,
 				hint: "Without this, only commands and the API add agents."},
+			{key: openEnrolment, label: "Trust agents that enrol without a password", isRare: true,
+				hint: "They may then join any group, read its files, and replace a disconnected agent. Setting a password turns this off."},
 		},
 	},
 	{

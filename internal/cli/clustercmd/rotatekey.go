@@ -20,7 +20,8 @@ type rotateKeyCmd struct {
 // Help returns the extra paragraph shown by --help and in the man page.
 func (*rotateKeyCmd) Help() string {
 	return "Run it on the master, or with --url. Testudo workers store the new key by themselves, also those that return later. " +
-		"The previous key stays accepted until Wazuh nodes have been given the new one."
+		"The previous key stays accepted until Wazuh nodes have been given the new one. " +
+		"In a cluster without a shared key, this creates the first one."
 }
 
 // Run changes the shared key, or retires the previous ones.

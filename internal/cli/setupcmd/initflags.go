@@ -29,10 +29,11 @@ func (f *initPortFlags) checkPorts() error { return (*setup.Ports)(f).Check() }
 // initSecretFlags are the flags of "testudo init" for the cluster's key and the enrolment
 // password.
 type initSecretFlags struct {
-	Key          string `group:"Secrets:" help:"Key of the cluster: 32 letters and digits. Default: --key-file, else $$TESTUDO_KEY, else a new one on a master. Other users can see --key in the list of processes."`
+	Key          string `group:"Secrets:" help:"Key of the cluster: 32 letters and digits. Default: --key-file, else $$TESTUDO_KEY, else a new one with --masters. Otherwise a master has none, and admits only nodes that join. Other users can see --key in the list of processes."`
 	KeyFile      string `placeholder:"FILE" group:"Secrets:" help:"Read the key from this file (- for standard input)."`
-	Password     bool   `name:"enrol-password" group:"Secrets:" help:"Generate a password that agents need to enrol. Without one, anyone who reaches the node can enrol."`
+	Password     bool   `name:"enrol-password" group:"Secrets:" help:"Generate the password that agents need to enrol. This is the default."`
 	PasswordFile string `name:"enrol-password-file" placeholder:"FILE" group:"Secrets:" help:"Take that password from this file (- for standard input), such as another node's etc/authd.pass."`
+	Open         bool   `name:"open-enrolment" group:"Secrets:" help:"Require no password: anyone who reaches the node can enrol, read any group's files and replace a disconnected agent."`
 }
 
 func (f *initSecretFlags) checkSecrets() error {
@@ -41,6 +42,8 @@ func (f *initSecretFlags) checkSecrets() error {
 		return errors.New("--key and --key-file can't be used together")
 	case f.Password && f.PasswordFile != "":
 		return errors.New("--enrol-password and --enrol-password-file can't be used together")
+	case f.Open && (f.Password || f.PasswordFile != ""):
+		return errors.New("--open-enrolment can't be used with --enrol-password or --enrol-password-file")
 	case f.KeyFile == "-" && f.PasswordFile == "-":
 		return errors.New("--key-file and --enrol-password-file can't both read standard input")
 	}

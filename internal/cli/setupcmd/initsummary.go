@@ -39,8 +39,10 @@ func (m madeHome) summary(verbose bool) string {
 // unattendedSummary returns the output of "testudo init --unattended".
 func (m madeHome) unattendedSummary() string {
 	cluster := &m.Config.Cluster
-	title := fmt.Sprintf("Created %s for %s %s. The cluster's key is in its %s.",
-		m.Config.Home, cluster.Role, cluster.NodeName, config.ConfPath)
+	title := fmt.Sprintf("Created %s for %s %s.", m.Config.Home, cluster.Role, cluster.NodeName)
+	if cluster.Key != "" {
+		title += " The cluster's key is in its " + config.ConfPath + "."
+	}
 	var passwords string
 	if m.PasswordsFile != "" {
 		passwords = "The passwords of the API's users are in " + m.PasswordsFile + "."
@@ -116,6 +118,9 @@ func (m madeHome) enrolment() string {
 	case m.Config.IsEnrolmentOpen():
 		return "Enrolment is open to everyone who reaches " + address + ". " +
 			"To require a password, run 'testudo config set enrolment.password'."
+	case m.EnrolPassword != "" && m.Config.Cluster.Role == config.Worker:
+		return fmt.Sprintf("Agents enrol at %s with a new password in %s; copy the master's file there to use the same one.",
+			address, layout.EnrolPassword)
 	case m.EnrolPassword != "":
 		return fmt.Sprintf("Agents enrol at %s with the password in %s: %s",
 			address, layout.EnrolPassword, m.EnrolPassword.Reveal())
@@ -200,7 +205,7 @@ func (m madeHome) secrets() string {
 	}
 	if m.Key != "" {
 		fmt.Fprintf(&b, "New key of cluster %s, shown only once (it is stored in etc/ossec.conf); "+
-			"only workers that can't join need it:\n  %s\n", m.Config.Cluster.Name, m.Key)
+			"give it to the other nodes with --key-file:\n  %s\n", m.Config.Cluster.Name, m.Key)
 	}
 	if m.Fingerprint != "" {
 		fmt.Fprintf(&b, "SHA-256 fingerprint of the new certificate for agents, etc/sslmanager.cert:\n  %s\n", m.Fingerprint)

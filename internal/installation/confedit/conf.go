@@ -36,11 +36,11 @@ type confOption struct {
 	kind          config.Kind
 }
 
-// sections returns the sections whose options count. Those of one name are joined, except that a second
-// <auth> starts from the defaults again.
+// sections returns the sections whose options count. Those of one name are joined, except that a later
+// <auth> resets some options.
 func (o confOption) sections(d *Draft) []*ossecxml.Element {
 	all := d.Sections(o.section)
-	if o.section == "auth" && len(all) > 1 {
+	if o.section == "auth" && len(all) > 1 && config.LaterAuthResets(o.name) {
 		return all[len(all)-1:]
 	}
 	return all
@@ -77,7 +77,7 @@ func (o confOption) set(d *Draft, values []string) error {
 
 	target := sections[len(sections)-1]
 	for _, section := range sections {
-		if section.Child(o.name) != nil {
+		if section.Child(o.name) != nil && o.section != "auth" { // Wazuh and Testudo 0.5 read only the last <auth>
 			target = section
 		}
 	}

@@ -127,7 +127,7 @@ func fixedKeys() (keys []*Key) {
 	for _, declared := range config.ConfDeclarations() {
 		keys = append(keys, confKey(declared))
 	}
-	keys = append(keys, enrolmentPasswordKey())
+	keys = append(keys, enrolmentPasswordKey(), openEnrolmentKey())
 	keys = append(keys, yamlKeys(config.Declarations())...)
 	keys = append(keys, mastersKey())
 	section := func(k *Key) string {

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"testudo/internal/installation/config"
-	"testudo/internal/installation/layout"
 	"testudo/internal/platform/textfile"
 )
 
@@ -215,36 +214,4 @@ func (u urlOrFile) unset(d *Draft) error {
 		return err
 	}
 	return u.file.unset(d)
-}
-
-func enrolmentPasswordKey() *Key {
-	k := secretKey("enrolment.password", "Agents need this password to enrol. Agents that have enrolled stay connected.", enrolmentPassword{})
-	k.Setting, k.File = "auth.use_password", config.ConfPath
-	return k
-}
-
-// enrolmentPassword is the place of the password in authd.pass, which counts with <use_password>.
-type enrolmentPassword struct{}
-
-var usePassword = confOption{"auth", "use_password", config.KindFlag}
-
-func (enrolmentPassword) get(d *Draft) (values []string, isSet bool) {
-	if used, _ := usePassword.get(d); !slices.Equal(used, []string{"yes"}) {
-		return nil, false
-	}
-	password, _ := textfile.FirstLine(d.files[layout.EnrolPassword]) // a damaged file is empty
-	return []string{password}, true
-}
-
-func (enrolmentPassword) set(d *Draft, values []string) error {
-	d.files[layout.EnrolPassword] = []byte(values[0] + "\n")
-	return usePassword.set(d, []string{"true"})
-}
-
-func (p enrolmentPassword) unset(d *Draft) error {
-	if _, isSet := p.get(d); !isSet {
-		return nil
-	}
-	delete(d.files, layout.EnrolPassword)
-	return usePassword.set(d, []string{"false"})
 }

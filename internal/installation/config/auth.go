@@ -3,6 +3,7 @@ package config
 import (
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,6 +24,7 @@ type Auth struct {
 	UseSourceIP      bool // if an agent doesn't state its address, register the one it connects from
 	Purge            bool // delete a removed agent's line from client.keys instead of marking it
 	UsePassword      bool // require the password in etc/authd.pass
+	OpenConfirmed    bool // auth.open_enrolment: agents without a credential may choose groups and replace agents
 	Ciphers          string
 	AgentCA          string // path of the CA that signs agent certificates; if empty, agents need none
 	VerifyHost       bool   // an agent's certificate must match its address
@@ -96,6 +98,10 @@ func (c *Config) EnrolmentAddress() string {
 	return net.JoinHostPort(host, strconv.Itoa(c.Auth.Port))
 }
 
+// OpenEnrolmentOption confirms that agents may enrol without a credential. It is an internal option
+// because Wazuh and earlier releases ignore those that they don't know.
+const OpenEnrolmentOption = "auth.open_enrolment"
+
 // IsEnrolmentOpen reports whether the node's port gives a key to anyone who reaches it.
 func (c *Config) IsEnrolmentOpen() bool {
 	return c.Enrols() && c.Auth.RemoteEnrollment && !c.Auth.UsePassword && c.Auth.AgentCA == ""
@@ -156,6 +162,8 @@ func authOptionFields() []field {
 			doc: "Timeout for an enrolment request, in seconds."},
 		{path: readMicroseconds, max: 999999, at: func(c *Config) any { return &c.Auth.TimeoutMicros },
 			doc: "Microseconds that are added to auth.timeout_seconds. They can't both be 0."},
+		{path: OpenEnrolmentOption, max: 1, at: func(c *Config) any { return &c.Auth.OpenConfirmed },
+			doc: "Confirms open enrolment. 'testudo config set enrolment.open true' sets it."},
 	}
 }
 
@@ -189,6 +197,12 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 			d.warnf(option.Line, path, "is deprecated and has no effect: the number of agents has no limit")
 		case "ipv6": // the only yes/no option whose value Wazuh reads case-insensitively
 			d.set(at[path], strings.ToLower(option.Text), option.Line)
+		case "ssl_agent_ca":
+			if option.Text == "" && auth.AgentCA != "" {
+				d.warnf(option.Line, path, "is empty and is ignored; to stop requiring client certificates, remove the earlier <ssl_agent_ca>")
+				continue
+			}
+			d.setOption(option, path, at)
 		default:
 			d.setOption(option, path, at)
 		}
@@ -196,22 +210,32 @@ func (d *daemonReader) auth(section *ossecxml.Element) {
 	d.authDone()
 }
 
-// resetAuth resets most options to their defaults at the start of each <auth> section,
-// as Wazuh does. It warns about each value from an earlier section that is lost.
+// resetAuthOptions lists the options that a later <auth> returns to their defaults, as in Wazuh.
+// Wazuh also resets those that restrict who may enrol, which would open enrolment by accident.
+var resetAuthOptions = []string{"port", "purge", "ssl_manager_cert", "ssl_manager_key", "ssl_auto_negotiate"}
+
+// LaterAuthResets reports whether an option of <auth>, such as "port", counts only in the last section.
+func LaterAuthResets(option string) bool { return slices.Contains(resetAuthOptions, option) }
+
+// resetAuth resets some options at the start of each <auth> section; see resetAuthOptions. It warns
+// about each value from an earlier section that is lost.
 func (d *daemonReader) resetAuth(section *ossecxml.Element) {
 	d.newForce, d.oldForce = false, nil
-	before, defaults := &d.config.Auth, Default("")
-	after := &defaults.Auth
-	after.Disabled, after.IPv6, after.AgentCA = before.Disabled, before.IPv6, before.AgentCA
-	after.HigherVersions, after.KeyRequest = before.HigherVersions, before.KeyRequest
+	defaults := Default("")
 	for _, f := range authFields() {
-		if show(f.at(d.config)) != show(f.at(defaults)) {
+		isLost := LaterAuthResets(strings.TrimPrefix(f.path, "auth.")) && show(f.at(d.config)) != show(f.at(defaults))
+		if isLost {
 			_, line := d.config.place(0, f.path)
 			d.warnf(line, f.path, "is ignored, because the section <auth> on line %d starts from the defaults again; join the two sections", section.Line)
 			delete(d.config.sources, f.path)
 		}
 	}
-	*before = *after
+	auth, standard := &d.config.Auth, &defaults.Auth
+	auth.Port = standard.Port
+	auth.Purge = standard.Purge
+	auth.Certificate = standard.Certificate
+	auth.CertificateKey = standard.CertificateKey
+	auth.AutoNegotiate = standard.AutoNegotiate
 }
 
 // part reads the options in a child element of <auth>.

@@ -85,6 +85,29 @@ func TestAuth_Problems(t *testing.T) {
 	}
 }
 
+// A section that is appended for another option must not let more machines enrol.
+func TestAuth_LaterSectionKeepsRestrictions(t *testing.T) {
+	const first = "<auth><port>1615</port><use_password>yes</use_password><remote_enrollment>no</remote_enrollment>" +
+		"<use_source_ip>yes</use_source_ip><ciphers>HIGH</ciphers><ssl_agent_ca>ca.pem</ssl_agent_ca>" +
+		"<ssl_verify_host>yes</ssl_verify_host><force><enabled>no</enabled></force></auth>"
+	alone, _ := loadConf(t, daemonConf(first))
+	for later, change := range map[string]func(*Auth){
+		"<auth/>":                                                     func(*Auth) {},
+		"<auth><ssl_agent_ca/></auth>":                                func(*Auth) {},
+		"<auth><purge>yes</purge></auth>":                             func(a *Auth) { a.Purge = true },
+		"<auth><use_password>no</use_password></auth>":                func(a *Auth) { a.UsePassword = false },
+		"<auth><force><key_mismatch>no</key_mismatch></force></auth>": func(a *Auth) { a.Force.KeyMismatch = false },
+	} {
+		want := alone.Auth
+		want.Port = 1515
+		change(&want)
+		c, problems := loadConf(t, daemonConf(first, later))
+		if diff := cmp.Diff(want, c.Auth); diff != "" || !strings.Contains(problems, "auth.port: is ignored") {
+			t.Errorf("%s: %s (-want +got):\n%s", later, problems, diff)
+		}
+	}
+}
+
 // The deprecated options still apply if there is no <force>.
 func TestAuth_OldRules(t *testing.T) {
 	tests := []struct {

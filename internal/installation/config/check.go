@@ -60,8 +60,13 @@ func (ch *checker) all() {
 }
 
 func (ch *checker) key() {
+	// A fixed master without the element admits only nodes that join. An empty <key> is a mistake, and so
+	// is a stray <cluster> that would make the node a master by default.
+	_, hasElement := ch.lines["key"]
+	_, hasRole := ch.lines["node_type"]
+	mayOmit := !hasElement && hasRole && ch.cluster.Role == Master && len(ch.config.Testudo.Masters) == 0
 	switch key := ch.cluster.Key.Reveal(); {
-	case key == "" && ch.config.NeedsKey():
+	case key == "" && ch.config.NeedsKey() && !mayOmit:
 		ch.refuse("key", "Unspecified key")
 	case key == "" && !ch.config.HasIdentity && ch.cluster.Role == Worker:
 		ch.warn("key", "this worker has neither a key nor an identity, so it can't connect; see 'testudo join --help'")

@@ -19,7 +19,7 @@ var keyForm = lazyregexp.New(`^[A-Za-z0-9_]{32}$`)
 // IsClusterKey reports whether text has the form of the cluster's shared key.
 func IsClusterKey(text string) bool { return keyForm.MatchString(text) }
 
-// NeedsKey reports whether the node must have a <key>.
+// NeedsKey reports whether the shared key is the only way in which the node can connect to others.
 func (c *Config) NeedsKey() bool { return !c.HasIdentity && !c.Testudo.RefuseSharedKey }
 
 var clusterTag = lazyregexp.New(`(?i)<cluster\s*>`)

@@ -14,7 +14,9 @@ func TestLoad_KeyIsOptional(t *testing.T) {
 		name, role, file, text string
 		want                   string
 	}{
-		{"plain", "master", layout.Settings, "", "Unspecified key"},
+		{"fixed master", "master", layout.Settings, "", ""},
+		{"worker", "worker", layout.Settings, "", "Unspecified key"},
+		{"listed master", "master", layout.Settings, "masters: [{name: node01, address: 192.0.2.1}]", "Unspecified key"},
 		{"joined", "worker", layout.Identity, "{}", ""},
 		{"refusing master", "master", layout.Settings, "refuse_shared_key: true", ""},
 		{"refusing worker", "worker", layout.Settings, "refuse_shared_key: true", "neither a key nor an identity"},

@@ -124,7 +124,7 @@ type Cluster struct {
 	Name     string // name of the cluster; must be the same on all nodes
 	NodeName string // name of this node; must be unique in the cluster
 	Role     Role   `setting:"node_type"` // may be invalid if Load reported an error
-	Key      Secret // 32 letters, digits or underscores; may be empty unless Config.NeedsKey
+	Key      Secret // 32 letters, digits or underscores; may be empty on a fixed master, or unless Config.NeedsKey
 	Port     int    // 1025 to 65534
 	BindAddr string // address on which a master listens for workers
 	Nodes    []string

@@ -115,12 +115,12 @@ func TestLoad_NamesMistakes(t *testing.T) {
 }
 
 func TestLoad_RepeatedSections(t *testing.T) {
-	c, problems := loadConf(t, withSections(`<auth><use_password>yes</use_password><ipv6>YES</ipv6></auth>
+	c, problems := loadConf(t, withSections(`<auth><purge>yes</purge><ipv6>YES</ipv6></auth>
 		<auth><port>1600</port></auth><ruleset><list>etc/lists/a</list></ruleset><ruleset></ruleset>`))
-	if a := c.Auth; a.UsePassword || !a.IPv6 || a.Port != 1600 || len(c.Analysis.Ruleset.Lists) != 1 {
+	if a := c.Auth; a.Purge || !a.IPv6 || a.Port != 1600 || len(c.Analysis.Ruleset.Lists) != 1 {
 		t.Errorf("%+v, %+v", a, c.Analysis.Ruleset)
 	}
-	if !strings.Contains(problems, ":1: warning: auth.use_password: is ignored, because the section <auth> on line 2") {
+	if !strings.Contains(problems, ":1: warning: auth.purge: is ignored, because the section <auth> on line 2") {
 		t.Error(problems)
 	}
 }

@@ -183,7 +183,7 @@ func TestLoad_ClusterRefused(t *testing.T) {
 		{"port beyond numbers", conf(keyOption, nodesOption, "<port>99999999999999999999</port>"), e + "Port must be higher than 1024 and lower than 65535.", 5, 0},
 		{"disabled in capitals", conf(keyOption, nodesOption, "<disabled>YES</disabled>"), e + "Allowed values for 'disabled' field are 'yes' and 'no'. Found: 'YES'", 5, 0},
 		{"no key", conf(nodesOption), e + "Unspecified key", 2, 0},
-		{"empty key", conf("<key></key>", nodesOption), e + "Unspecified key", 2, 0},
+		{"empty key", conf("<key></key>", "<node_type>master</node_type>", nodesOption), e + "Unspecified key", 3, 0},
 		{"short key", conf("<key>abc</key>", nodesOption), e + "Key must be 32 characters long and only have alphanumeric characters", 3, 0},
 		{"key with a dash", conf("<key>"+goodKey[:31]+"-</key>", nodesOption), e + "Key must be 32 characters long and only have alphanumeric characters", 3, 0},
 		{"key with blanks around", conf("<key> "+goodKey+" </key>", nodesOption), e + "Key must be 32 characters long and only have alphanumeric characters", 3, 0},

@@ -155,9 +155,12 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 		return
 	}
 	if option.Text == "" {
+		if name == "key" && cr.given[name] == "" {
+			cr.lines[name] = option.Line // see checker.key
+		}
 		return
 	}
-	if first, again := cr.lines[name]; again {
+	if first := cr.lines[name]; cr.given[name] != "" {
 		cr.warnf(option.Line, "cluster."+name, "option '%s' is given again (first on line %d); the last one counts", name, first)
 	}
 	cr.given[name] = option.Text

@@ -68,6 +68,13 @@ func ConfDeclarations() []ConfDeclaration {
 	return all
 }
 
+// OpenEnrolmentDeclaration returns OpenEnrolmentOption under its plain name.
+func OpenEnrolmentDeclaration() Declaration {
+	return declare([]field{{path: "enrolment.open", at: func(c *Config) any { return &c.Auth.OpenConfirmed },
+		doc: "Confirms that machines without a password or client certificate may choose their groups and replace agents. " +
+			"It turns no password off, and setting a password withdraws it."}})[0]
+}
+
 // UnprivilegedSyslogPort replaces 514 for users who can't open ports below 1024.
 const UnprivilegedSyslogPort = 5514
 

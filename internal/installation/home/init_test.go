@@ -197,6 +197,7 @@ func TestInit_Enrolment(t *testing.T) {
 		}
 		wantAuth := config.Default("").Auth
 		wantAuth.Present, wantAuth.Purge = true, true // Wazuh's default ossec.conf sets <purge> too
+		wantAuth.OpenConfirmed = true                 // the Spec has no password
 		wantAuth.Disabled, wantAuth.Port = c.Auth.Disabled, c.Auth.Port
 		if diff := cmp.Diff(wantAuth, c.Auth); diff != "" {
 			t.Errorf("the starter says other than the defaults (-want +got):\n%s", diff)

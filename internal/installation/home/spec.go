@@ -25,7 +25,8 @@ type Spec struct {
 	Role      string // "master" or "worker"; required
 	Name      string // name of the node; required
 	Cluster   string // name of the cluster; default "wazuh"
-	Key       string // 32 letters and digits; required on a worker, generated on a master
+	Key       string // 32 letters and digits; required on a worker, generated on a master, unless NoKey
+	NoKey     bool   // a master generates no key, and so admits only nodes that join
 	Master    string // address of the master; required on a worker
 	Port      int    // port for cluster traffic; default 1516
 	Bind      string // address on which a master listens; default "0.0.0.0"
@@ -41,7 +42,9 @@ type Spec struct {
 	EnrolPort int    // enrolment port; 0 means 1515, and -1 disables enrolment
 	EnrolBind string // address of the enrolment port; empty means all
 
-	EnrolPassword config.Secret // content of etc/authd.pass; empty means that agents need no password
+	// EnrolPassword is the content of etc/authd.pass. Without it enrolment is open, and confirmed as
+	// such, except on a node that joins.
+	EnrolPassword config.Secret
 
 	AgentPort int    // port that agents connect to; 0 means 1514, and -1 disables it
 	AgentBind string // address of the ports for agents and syslog; empty means all
@@ -92,11 +95,12 @@ func (s Spec) complete() (full Spec, key string, err error) {
 	case s.Name == "":
 		return s, "", fmt.Errorf("%w: the node has no name", ErrSpec)
 	case role == config.Worker && s.Key == "" && !s.Joins:
-		return s, "", fmt.Errorf("%w: a worker needs the key of its master", ErrSpec)
+		return s, "", fmt.Errorf("%w: a worker needs the key of its master, which 'testudo ctl rotate key' creates if there is none; "+
+			"or use 'testudo join', which needs no key", ErrSpec)
 	case role == config.Worker && s.Master == "":
 		return s, "", fmt.Errorf("%w: a worker needs the address of its master", ErrSpec)
 	}
-	if s.Key == "" && !s.Joins {
+	if s.Key == "" && !s.Joins && !s.NoKey {
 		if key, err = NewKey(); err != nil {
 			return s, "", err
 		}
@@ -128,6 +132,10 @@ func (s Spec) complete() (full Spec, key string, err error) {
 
 // Enrols reports whether agents enrol at the node.
 func (s Spec) Enrols() bool { return s.EnrolPort > 0 }
+
+// OpensEnrolment reports whether agents enrol without a password. A node that joins requires one
+// until it has the master's settings.
+func (s Spec) OpensEnrolment() bool { return s.Role != "" && s.EnrolPassword == "" && !s.Joins }
 
 // EnrolAt returns the enrolment port to write into ossec.conf. The file needs a port
 // number even if enrolment is disabled.
@@ -182,9 +190,13 @@ func (s Spec) files() ([]starterFile, error) {
 	if err != nil {
 		return nil, err
 	}
+	options, err := s.localOptions()
+	if err != nil {
+		return nil, err
+	}
 	files := []starterFile{
 		{config.OptionsPath, 0o640, false, nil},
-		{layout.LocalInternalOptions, 0o640, false, nil},
+		{layout.LocalInternalOptions, 0o640, false, options},
 		{"etc/shared/default/agent.conf", 0o660, true, nil},
 		{layout.Keys, 0o640, true, []byte{}},
 		{layout.Settings, 0o660, false, settings},
@@ -216,6 +228,18 @@ func (s Spec) files() ([]starterFile, error) {
 		}
 	}
 	return files, nil
+}
+
+// localOptions returns the text of local_internal_options.conf.
+func (s Spec) localOptions() ([]byte, error) {
+	text, err := starter.ReadFile("starter/" + path.Base(layout.LocalInternalOptions))
+	if err != nil {
+		return nil, fmt.Errorf("read starter file: %w", err)
+	}
+	if s.OpensEnrolment() {
+		text = append(text, config.OpenEnrolmentOption+"=1\n"...)
+	}
+	return text, nil
 }
 
 // conf renders ossec.conf. As a check, it parses the result, which must give no

@@ -45,6 +45,7 @@ type Config struct {
 	Unread      func() []string                       // returns the files with changes that the node hasn't read
 	WhyNotReady func() string                         // returns "" if the node is ready
 	Obstacles   func(*config.Config) []config.Problem // see preflight.Obstacles
+	Enrolment   func() status.Conditions              // judges open enrolment; may be nil
 	Identity    *identity.Holder
 	Health      *status.Board
 	Notifier    *filewatch.Notifier // avoids polling unchanged files; may be nil
@@ -121,6 +122,9 @@ func (c *Checker) check(maxAge time.Duration) {
 	found = append(found, c.disk.undone...)
 	found = append(found, startConditions(c.obstacles, c.cfg.Identity, running.Home)...)
 	found = append(found, c.disk.unprotected...)
+	if c.cfg.Enrolment != nil {
+		found = append(found, c.cfg.Enrolment()...)
+	}
 
 	disks := c.forecasts.disks(running, maxAge)
 	c.forecast.Store(new(forecastOf(disks)))

@@ -61,6 +61,8 @@ func (x *exam) sharedKey(ctx context.Context, states []noderestart.State) {
 	switch {
 	case r.Refused:
 		x.standbysRefuseKey(ctx, states)
+	case !r.HasKey:
+		x.fine("The cluster has no shared key, so only nodes that have joined can connect.")
 	case !r.HasIdentity || len(r.Nodes) > 0:
 	case r.WasShared:
 		x.warn("Run 'testudo config set "+config.RefuseKeySetting+" true'.",

@@ -260,7 +260,8 @@ func (x *exam) key(context.Context) {
 	if key == "" && x.isUnusable() {
 		return // the configuration is broken, which another check reports
 	}
-	if key == "" && !x.cfg.NeedsKey() {
+	isMaster := x.cfg.Cluster.Role == config.Master && !x.cfg.Cluster.Disabled
+	if key == "" && (isMaster || !x.cfg.NeedsKey()) {
 		x.fine("The node has no shared key, and needs none.")
 		return
 	}

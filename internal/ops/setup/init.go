@@ -70,11 +70,14 @@ func (o *Init) Create(ctx context.Context, dir string) (*Home, error) {
 func (o *Init) create(dir string, force bool) (made *Home, err error) {
 	made = &Home{IsNew: !localnode.HasConf(dir)}
 	spec := home.Spec{Role: o.Role, Cluster: o.Cluster, Master: o.Master, Version: o.Version, Retention: o.Retention}
+	spec.NoKey = len(o.Masters) == 0 // the members of --masters have no identities
 	switch flag := o.newHomeFlag(); {
 	case made.IsNew:
 		err = o.identify(&spec, dir)
 	case force && o.Retention.Limits() != nil:
 		err = fmt.Errorf("--retention is only for a new home; edit %s instead", filepath.Join(dir, layout.Settings))
+	case force && o.Open:
+		err = errors.New("--open-enrolment is only for a new home; run 'testudo config set enrolment.open true' instead")
 	case force && flag != "":
 		err = fmt.Errorf("%s is only for a new home; edit %s instead", flag, filepath.Join(dir, config.ConfPath))
 	}
@@ -102,7 +105,7 @@ func (o *Init) create(dir string, force bool) (made *Home, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if o.Password && slices.Contains(made.Created, layout.EnrolPassword) {
+	if o.PasswordFile == "" && slices.Contains(made.Created, layout.EnrolPassword) {
 		made.EnrolPassword = spec.EnrolPassword
 	}
 	made.Config, _ = config.Load(config.LoadOptions{Home: dir}) // ignore problems here: "testudo node -t" reports them

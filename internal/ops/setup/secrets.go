@@ -18,14 +18,18 @@ import (
 type Secrets struct {
 	Key          string // the cluster's key; the default is KeyFile, then $TESTUDO_KEY
 	KeyFile      string
-	Password     bool // generate an enrolment password
-	PasswordFile string
+	Password     bool   // generate an enrolment password, which is also the default
+	PasswordFile string // take the enrolment password from this file
+	Open         bool   // let agents enrol without a password
 }
 
 // keyVariable names the environment variable that may hold the cluster key.
 const keyVariable = "TESTUDO_KEY"
 
-// addTo adds the cluster's key and the enrolment password to spec, if there are any.
+// minEnrolPassword is the length of the shortest password that the enrolment port accepts.
+const minEnrolPassword = 2
+
+// addTo adds the cluster's key to spec, if there is one, and the enrolment password.
 func (s *Secrets) addTo(spec *home.Spec) (err error) {
 	switch {
 	case s.Key != "":
@@ -38,13 +42,21 @@ func (s *Secrets) addTo(spec *home.Spec) (err error) {
 		}
 	}
 	var password string
-	if s.Password {
+	switch {
+	case s.Open:
+		return nil
+	case s.PasswordFile == "":
 		password = rand.Text()
-	} else if s.PasswordFile != "" {
-		password, err = textfile.ReadSecret(s.PasswordFile, "enrolment password", textfile.FirstLine)
+	default:
+		if password, err = textfile.ReadSecret(s.PasswordFile, "enrolment password", textfile.FirstLine); err != nil {
+			return err
+		}
+	}
+	if len(password) < minEnrolPassword {
+		return fmt.Errorf("the first line of %s must be an enrolment password of at least %d bytes", s.PasswordFile, minEnrolPassword)
 	}
 	spec.EnrolPassword = config.Secret(password)
-	return err
+	return nil
 }
 
 // addMasters adds the list of masters and their key to the settings of a new home.

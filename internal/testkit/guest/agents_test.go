@@ -5,6 +5,7 @@ package guest
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -27,6 +28,11 @@ const ownRule = `<group name="local,">
 
 func loginLine(user string) string {
 	return "Jan  1 00:00:00 host sshd[1]: Accepted password for " + user + " from 203.0.113.7 port 4711 ssh2"
+}
+
+// homePassword returns the enrolment password of the package's home, or "" if it has none.
+func (sh shell) homePassword() string {
+	return strings.TrimSpace(sh.run("test ! -e /var/ossec/etc/authd.pass || cat /var/ossec/etc/authd.pass"))
 }
 
 // enrol gets a key for a new agent on the host.
@@ -86,7 +92,7 @@ func (sh shell) connect(key agent.Key) *hostAgent {
 // keepsAgents runs a script that restarts the node. Meanwhile one agent sends numbered lines, and
 // must keep its connection and lose none. Another connects again and again, and is never refused.
 func (sh shell) keepsAgents(script string) {
-	steady, restless := sh.connect(sh.enrol("")), sh.connect(sh.enrol(""))
+	steady, restless := sh.connect(sh.enrol(sh.homePassword())), sh.connect(sh.enrol(sh.homePassword()))
 	oldProcess := sh.run(mainPID)
 	prefix := "line-" + oldProcess + "-"
 

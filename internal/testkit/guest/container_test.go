@@ -44,7 +44,7 @@ func testContainer(sh shell, engine string) {
 	sh.follow(containerStart, "podman", engine, "192.0.2.1", "192.0.2.10")
 	sh.run(engine+" logs node01", memoryLine)
 	sh.t.Log(sh.run(engine + " images testudo"))
-	key := sh.enrol("")
+	key := sh.enrol(strings.TrimSpace(sh.run(engine + " cp node01:/var/ossec/etc/authd.pass - | tar -xO")))
 
 	sh.subtest("worker", func(sh shell) {
 		sh.follow(containerJoin, "podman", engine, "-v ossec:", "-v worker:")

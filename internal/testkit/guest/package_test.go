@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"testudo/internal/installation/agent"
 	"testudo/internal/lab/simulate"
 	"testudo/internal/testkit/check"
 )
@@ -121,6 +122,7 @@ func testPowerCut(sh shell) {
 	var enrolled atomic.Int64
 	enrolment, err := simulate.NewEnrolment(simulate.EnrolOptions{
 		Servers: []string{sh.addresses[enrolPort]}, Count: 1000, Clients: 4, Timeout: patience,
+		Password: agent.NewSecret(sh.homePassword()),
 		Enrolled: func(time.Time) {
 			if enrolled.Add(1) == keysBeforeCut {
 				sh.cutPower()
@@ -171,7 +173,7 @@ func testFirewall(sh shell) {
 }
 
 func testMovedDirectories(sh shell) {
-	key := sh.enrol("")
+	key := sh.enrol(sh.homePassword())
 	sh.run("systemctl start testudo-firewall; mkdir /data")
 	sh.follow(moveLogs)
 	sh.follow(moveHome)
@@ -183,7 +185,7 @@ func testMovedDirectories(sh shell) {
 
 // testPurge checks that a purge leaves only the home and its account, and that they work again.
 func testPurge(sh shell) {
-	key := sh.enrol("")
+	key := sh.enrol(sh.homePassword())
 	sh.run("systemctl enable --now testudo-firewall")
 	sh.run("apt purge --yes testudo", "and the user wazuh are kept")
 	sh.fails("pgrep --list-full --uid wazuh")

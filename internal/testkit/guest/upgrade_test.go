@@ -24,7 +24,7 @@ func TestUpgrade(t *testing.T) {
 
 func testUpgradeKeepsEverything(sh shell) {
 	const password = "Only-for-this-test-1"
-	key := sh.enrol("")
+	key := sh.enrol(sh.homePassword())
 	sh.run("testudo groups add web; testudo agents add shop-1 --group web")
 	sh.run("echo " + password + " | testudo users add analyst-1 --role readonly")
 	sh.appendTo("/var/ossec/etc/rules/own.xml", ownRule)
@@ -35,6 +35,7 @@ func testUpgradeKeepsEverything(sh shell) {
 	sender := sh.connect(key)
 	sender.reportLogin("probe-before")
 	oldAlert := sh.await(catAlerts("/var/ossec")+" | grep probe-before", "100100")
+	sh.appendTo("/var/ossec/etc/local_internal_options.conf", "auth.open_enrolment=1")
 	sh.run("sha256sum /etc/default/testudo /var/ossec/etc/{ossec.conf,testudo.yaml,client.keys,sslmanager.*,rules/own.xml,shared/web/motd} >sums")
 
 	sh.t.Log(sh.run(install))

@@ -25,6 +25,7 @@ func TestLostLines_UpgradeFromPreviousRelease(t *testing.T) {
 	c.program = previous
 	check.Must(t, os.RemoveAll(c.master.home))
 	c.master.install("", "init", c.port)
+	check.Must(t, os.WriteFile(filepath.Join(c.master.home, "etc/local_internal_options.conf"), []byte("auth.open_enrolment=1\n"), 0o640))
 	x := newLineTrial(c, true)
 	c.startMaster()
 	token := c.master.testudo("", "ctl", "invite", "--master-eligible", "--uses", "2")

@@ -60,6 +60,9 @@ func (l *lineReader) skip(text string) bool {
 // first line of its password file verbatim, so a byte-order mark and a CR are allowed
 // around it.
 func (l *lineReader) password(want agent.Secret) bool {
+	if want.Reveal() == "" {
+		return false
+	}
 	return (l.skip("OSSEC PASS: \ufeff") || l.skip("OSSEC PASS: ")) && l.skip(want.Reveal()) && (l.skip(" ") || l.skip("\r "))
 }
 

@@ -41,12 +41,24 @@ type Arguments struct {
 	Held    bool   // Testudo extension: the sender will confirm delivery of the key
 	Client  string // Testudo extension: the address from which the agent has asked; not validated
 
+	Credential Credential // Testudo extension
+
 	// The fields below are a Testudo extension. They keep an old request from replacing a
 	// newer one's key (docs/internals/enrolment-messages.md#the-order-of-requests).
 	Request  string        // the Origin.ID of the agent's request
 	Age      time.Duration // how long ago the sender received that request; sent in whole milliseconds
 	Replaces []string      // ids of agents whose unconfirmed keys this request may replace; see HeldKey
 }
+
+// Credential says whether a worker has checked an agent's password or client certificate. Wazuh and
+// Testudo 0.5 send none.
+type Credential string
+
+// The values of Credential.
+const (
+	CredentialChecked Credential = "checked"
+	CredentialNone    Credential = "none"
+)
 
 // messageJSON and its nested types list their members in the same order as Wazuh.
 type messageJSON struct {
@@ -65,6 +77,8 @@ type argumentsJSON struct {
 	Force   *forceJSON `json:"force,omitempty"`
 	Held    bool       `json:"held,omitempty"`
 	Client  string     `json:"client,omitempty"`
+
+	Credential Credential `json:"credential,omitempty"`
 
 	Request  string `json:"request,omitempty"`
 	Age      int64  `json:"age,omitempty"`
@@ -87,7 +101,7 @@ func (m Message) JSON() []byte {
 	a := m.Arguments
 	j := messageJSON{Function: m.Function, Arguments: argumentsJSON{
 		Name: a.Name, IP: a.IP, Groups: agent.GroupsText(a.Groups), KeyHash: a.KeyHash,
-		Key: a.Key.Reveal(), ID: a.ID, Purge: a.Purge, Held: a.Held, Client: a.Client,
+		Key: a.Key.Reveal(), ID: a.ID, Purge: a.Purge, Held: a.Held, Client: a.Client, Credential: a.Credential,
 		Request: a.Request, Age: a.Age.Milliseconds(), Replaces: strings.Join(a.Replaces, ","),
 	}}
 	if f := a.Force; f != nil {

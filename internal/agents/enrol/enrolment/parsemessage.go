@@ -94,6 +94,9 @@ func (a *Arguments) readAddition(o object) *Refusal {
 	a.KeyHash, _ = text(hash)
 	held, _ := o.get("held")
 	a.Held = isTrue(held)
+	credential, _ := o.get("credential")
+	word, _ := text(credential)
+	a.Credential = Credential(word)
 	a.readOrder(o)
 	return a.readKeyFields(o)
 }

@@ -29,6 +29,9 @@ type Request struct {
 	Address string   // "", AddressOfPeer or an address; after ParseLine, in the form of Address.Requested
 	KeyHash string   // KeyHash of the agent's current key; "" if it has none
 	Origin  Origin   // set by the node that receives the request; not part of the line
+
+	// IsAnonymous means that the port required neither a password nor a client certificate.
+	IsAnonymous bool
 }
 
 // AddressOfPeer asks the node to register the connection's remote address.

@@ -17,6 +17,7 @@ type Settings struct {
 	UseSourceIP      bool // default to the peer's address instead of "any"
 	Purge            bool // delete a removed agent's line from client.keys
 	UsePassword      bool
+	OpenConfirmed    bool // the operator has confirmed that agents need no credential
 
 	VerifyHost    bool
 	AutoNegotiate bool // also accept TLS versions before 1.2

@@ -202,6 +202,7 @@ func (s *Server) answer(ctx context.Context, c *conn, secured *tls.Conn, line []
 	wire := secured.NetConn().(*peekedConn)
 	var registration Registration
 	if err == nil {
+		request.IsAnonymous = !options.WantPassword && len(secured.ConnectionState().VerifiedChains) == 0
 		request.Origin = enrolment.NewOrigin(c.accepted, func() bool {
 			return c.setDeadline(time.Now().Add(writeTime)) == nil && wire.peerGone() // renew the deadline first: the read deadline may have passed, and peerGone writes
 		})

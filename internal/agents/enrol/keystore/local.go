@@ -64,6 +64,12 @@ func OpenLocal(root confine.Dir, table *keytable.Table) *Local {
 	return &Local{root: root, table: table, learned: map[string]*learned{}}
 }
 
+// Has reports whether an agent has this name or bare address.
+func (l *Local) Has(f keytable.Field, value string) bool {
+	_, ok := find(l.table.Text(), f, value, nil)
+	return ok
+}
+
 // Learn appends an entry to client.keys immediately. If, within learnedTime, the file
 // is replaced by one that lacks the entry, the entry is appended again. If there is no
 // file yet, the entry is added when the first one arrives from the master.

@@ -34,6 +34,9 @@ type candidate struct {
 	from       string
 	client     string // see Change.Client
 
+	isRestricted bool     // see restrict
+	withheld     []string // see Change.Withheld
+
 	// origin identifies the request; its ID is "" if the sender gave none. For a request
 	// from a worker, origin.Received is too late by the message's transit time.
 	origin   enrolment.Origin
@@ -279,6 +282,9 @@ func (m *Master) judge(ctx context.Context, old keystore.Entry, w candidate, pat
 		case err == nil:
 			m.holds.end(old.ID)
 		}
+	}
+	if w.isRestricted {
+		return verdict{why: whyRestricted}
 	}
 	if err != nil {
 		if ctx.Err() == nil {

@@ -98,6 +98,12 @@ func (m *Master) answerAdd(ctx context.Context, a enrolment.Arguments, from stri
 	if w.address, err = enrolment.ParseAddress(a.IP); err != nil {
 		w.badAddress = true
 	}
+	if worker, ok := strings.CutPrefix(from, fromWorker("")); ok {
+		if err := m.restrictForwarded(ctx, &w, worker, a.Credential); err != nil {
+			m.logDenial(w, internalError(w, err))
+			return refused(enrolment.CodeInternal)
+		}
+	}
 	entry, denied := m.admit(ctx, w)
 	if denied != nil {
 		return enrolment.Answer{Refusal: enrolment.Refused(denied.code), Held: denied.held}

@@ -61,6 +61,10 @@ type MasterConfig struct {
 	// IsEphemeral reports whether an agent may fall silent without an alert. It may be nil.
 	IsEphemeral func(agent.ID) bool
 
+	// IsOpenAt reports whether a worker enrols agents without a credential. It is for workers whose
+	// requests don't say so. It may be nil if there are none.
+	IsOpenAt func(ctx context.Context, worker string) (bool, error)
+
 	// Changed gets the changes that arrive through the port or a worker. The clients of the local
 	// socket, which are the API and the commands, know their users and make their own records. It may be nil.
 	Changed func(Change)
@@ -148,6 +152,9 @@ func (m *Master) Register(ctx context.Context, r enrolment.Request, from string)
 		from:     from,
 		client:   from,
 		origin:   r.Origin.OrNew(),
+	}
+	if r.IsAnonymous && !m.cfg.Settings().OpenConfirmed {
+		w.restrict()
 	}
 	ctx, cancel := context.WithDeadline(ctx, w.origin.Deadline())
 	defer cancel()

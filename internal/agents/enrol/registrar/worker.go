@@ -39,6 +39,12 @@ type WorkerConfig struct {
 	// request's id and age. These are Testudo's extensions (docs/internals/enrolment-messages.md).
 	// A nil function counts as false.
 	MasterHolds func() bool
+	// MasterRestricts reports whether the connected master restricts agents that have no credential.
+	// If not, the worker does: it looks for conflicts in Keys, and reports each such agent to
+	// Changed. A nil function counts as false.
+	MasterRestricts func() bool
+	Keys            *keystore.Local
+	Changed         func(Change)
 	// Confirmations is shared with the node's other roles. It may be nil.
 	Confirmations *Confirmations
 	// NextMaster returns a channel that is closed when the worker next connects to a
@@ -166,6 +172,10 @@ func (w *Worker) register(ctx context.Context, r enrolment.Request, from string)
 // attempt asks the master once. Any error but a *enrolment.Refusal may be retried.
 func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registration, error) {
 	message := r.Addition()
+	isRestricted, err := w.restrict(r, &message.Arguments)
+	if err != nil {
+		return nil, err
+	}
 	message.Arguments.Held = w.cfg.MasterHolds()
 	if message.Arguments.Held {
 		// Set a timeout only if the master tracks unconfirmed registrations. Any other
@@ -196,6 +206,9 @@ func (w *Worker) attempt(ctx context.Context, r enrolment.Request) (*Registratio
 		}
 	}
 	w.learn(entry)
+	if isRestricted {
+		w.reportRestricted(r, entry)
+	}
 	return &Registration{
 		Entry: entry, Address: r.Address,
 		delivered: func() {

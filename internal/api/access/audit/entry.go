@@ -27,6 +27,7 @@ const (
 	Access        Kind = "access"        // users, roles, tokens and the cluster's members
 	Sensitive     Kind = "sensitive"     // it deletes or replaces stored data, or exports keys
 	Administrator Kind = "administrator" // someone gets the permission to manage users
+	Anonymous     Kind = "anonymous"     // an agent enrols without a credential, and no operator has allowed that
 )
 
 // Outcome says how a change has ended.

@@ -58,8 +58,8 @@ type Config struct {
 	Users  *userdb.Store    // set on the master, nil on a worker; see also Service.SetUsers
 	Hasher *password.Hasher // used only on the master
 	Calls  dapi.Caller      // used by a worker to call the master
-	// HasIdentity reports whether this node has an identity of its own. It may be nil.
-	HasIdentity func() bool
+	// NeedsPageSecret reports whether the web UI can't rely on a shared key; see Service.PageSecret. It may be nil.
+	NeedsPageSecret func() bool
 	// SSO returns the settings of single sign-on that are in force. It may be nil.
 	SSO func() config.SSO
 

@@ -146,7 +146,7 @@ func (s *Service) PageSecret(ctx context.Context) (string, error) {
 
 // pageSecret derives the secret from the signing key, which every later master has too.
 func (s *Service) pageSecret(m *master) (secretAnswer, error) {
-	if s.cfg.HasIdentity == nil || !s.cfg.HasIdentity() {
+	if s.cfg.NeedsPageSecret == nil || !s.cfg.NeedsPageSecret() {
 		return secretAnswer{}, nil
 	}
 	key, err := m.keys.current()

@@ -53,7 +53,7 @@ func (a *API) permit(c *dapi.Call, before, after *confedit.Draft) error {
 			return &confedit.KeyError{Key: k.Path, Err: err}
 		}
 	}
-	for _, file := range []string{config.ConfPath, layout.Settings, layout.EnrolPassword} {
+	for _, file := range []string{config.ConfPath, layout.Settings, layout.LocalInternalOptions, layout.EnrolPassword} {
 		if a.cfg.IsMounted(file) && !bytes.Equal(before.Files()[file], after.Files()[file]) {
 			return errcode.New(errcode.InvalidSetting, file+": "+mountedReason)
 		}

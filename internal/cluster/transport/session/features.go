@@ -17,6 +17,7 @@ const (
 	FeatureReplies = "replies" // the reply to a distributed API request may carry the result
 	FeatureEnrol   = "enrol"   // the master enrols agents and lets workers confirm each key's delivery
 	FeatureOrder   = "order"   // offered with FeatureEnrol; a worker of Testudo 0.4 sends a request's id and age only then
+	FeatureOpen    = "open"    // offered with FeatureEnrol; the master restricts agents that enrol without a credential
 	FeatureTokens  = "tokens"  // the master signs and checks the tokens of the HTTP API
 	FeatureGuarded = "guarded" // the master restricts this worker, so API requests must carry the user's token
 	FeatureRecords = "records" // the master makes the events of this restricted worker's logins and changes
