@@ -122,6 +122,7 @@ func (m *Master) ask(ctx context.Context, worker string) (isOpen bool, _ error) 
 	request := &dapi.Request{
 		Function: dapi.Callable("wazuh.manager", "get_config"), Type: dapi.DistributedMaster,
 		Services: []string{"wazuh-clusterd"}, Permissions: rbac.All(), Timeout: askTime,
+		Nodes: []string{worker}, // Wazuh needs it to expand the permissions
 	}
 	for _, arg := range [][2]string{{"node_id", worker}, {"component", "auth"}, {"config", "auth"}} {
 		if err := request.Args.Set(arg[0], arg[1]); err != nil {

@@ -187,7 +187,7 @@ func Verify(ctx context.Context, r io.Reader) (*Contents, error) {
 func isStateToCompare(name string) bool {
 	isTable, _ := path.Match(layout.TableFiles, name) // the pattern is valid
 	isUsers := path.Dir(name) == layout.SecurityDir && slices.Contains([]string{"rbac.db", "security.yaml"}, path.Base(name))
-	files := []string{layout.KeysMark, layout.TrustedList, layout.EnrolPassword, layout.Settings, config.ConfPath}
+	files := []string{layout.KeysMark, layout.TrustedList, layout.EnrolPassword, layout.Settings, layout.LocalInternalOptions, config.ConfPath}
 	return isTable || isUsers || slices.Contains(files, name) || daymerge.NeedsText(name)
 }
 

@@ -19,7 +19,7 @@ import (
 const enrolmentPassword = "enrolment.password" //nolint:gosec // only the name of a setting
 
 // AccessFiles lists the files that WithoutRevoked reads and changes.
-var AccessFiles = []string{config.ConfPath, layout.Settings, layout.EnrolPassword}
+var AccessFiles = []string{config.ConfPath, layout.Settings, layout.LocalInternalOptions, layout.EnrolPassword}
 
 // withholdRevoked is the ledger.WithholdFunc of Table.
 func withholdRevoked(r ledger.Restore) (ledger.Records, []string) {
@@ -46,7 +46,7 @@ func (s Set) WithoutRevoked(present Set) (restored Set, notes []string) {
 	var anywhere home // the settings that matter here don't depend on the home
 	now := anywhere.draftOf(present)
 	restored = s
-	for _, withhold := range []func(restored, present *confedit.Draft) (string, error){withholdEnrolment, withholdSignOn} {
+	for _, withhold := range []func(restored, present *confedit.Draft) (string, error){withholdEnrolment, withholdOpen, withholdSignOn} {
 		draft := anywhere.draftOf(restored)
 		note, err := withhold(draft, now)
 		if err != nil {
@@ -77,6 +77,14 @@ func withholdEnrolment(restored, present *confedit.Draft) (note string, _ error)
 	}
 	return "The enrolment password stays the present one. After a break-in, change it with 'testudo config set enrolment.password'.",
 		restored.Set(enrolmentPassword, password)
+}
+
+// withholdOpen drops the backup's confirmation of open enrolment if it has been withdrawn since.
+func withholdOpen(restored, present *confedit.Draft) (note string, _ error) {
+	if !restored.Config().Auth.OpenConfirmed || present.Config().Auth.OpenConfirmed {
+		return "", nil
+	}
+	return "Open enrolment stays unconfirmed; 'testudo config set enrolment.open true' confirms it again.", restored.Unset("enrolment.open")
 }
 
 // passwordIn returns the password that agents need to enrol, or "".

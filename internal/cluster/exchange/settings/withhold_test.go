@@ -25,10 +25,13 @@ func TestRestore_WithholdsRevokedAccess(t *testing.T) {
 		return s
 	}
 	open, leaked := files("", "", ""), files(needsPassword, "leaked", "")
+	confirmed := files("", "", "")
+	confirmed[layout.LocalInternalOptions] = []byte(config.OpenEnrolmentOption + "=1\n")
 	for name, c := range map[string]struct {
 		backup, present Set
 		password        string // "?" for a random one
 		hasSignOn       bool
+		isConfirmed     bool
 		note            string
 	}{
 		"unchanged":       {backup: files(needsPassword, "same", signOn), present: files(needsPassword, "same", signOn), password: "same", hasSignOn: true},
@@ -37,6 +40,9 @@ func TestRestore_WithholdsRevokedAccess(t *testing.T) {
 		"opened since":    {backup: leaked, present: open, password: "leaked"},
 		"certificates":    {backup: leaked, present: files("<ssl_agent_ca>etc/ca.pem</ssl_agent_ca>", "", ""), password: "?", note: "new password"},
 		"closed":          {backup: open, present: files("<remote_enrollment>no</remote_enrollment>", "", ""), password: "?", note: "new password"},
+		"still confirmed": {backup: confirmed, present: confirmed, isConfirmed: true},
+		"withdrawn":       {backup: confirmed, present: open, note: "unconfirmed"},
+		"password since":  {backup: confirmed, present: leaked, password: "leaked", note: "stays"},
 		"sign-on removed": {backup: files("", "", signOn), present: open, note: "turned off"},
 	} {
 		r := ledger.Restore{
@@ -54,6 +60,9 @@ func TestRestore_WithholdsRevokedAccess(t *testing.T) {
 		}
 		notes := strings.Join(outcome.Notes, " ")
 		hasNote := strings.Contains(notes, c.note) && (c.note == "") == (notes == "")
+		if draft.Config().Auth.OpenConfirmed != c.isConfirmed {
+			t.Errorf("%s: got the options %q", name, restored[layout.LocalInternalOptions])
+		}
 		if cfg := draft.Config(); password != c.password || cfg.SSO.IsUsed() != c.hasSignOn || cfg.Testudo.AutoRebalance || !hasNote {
 			t.Errorf("%s: got the notes %q and the files %q", name, notes, restored)
 		}
