@@ -118,7 +118,7 @@ func TestLine_MisbehavingPeers(t *testing.T) {
 		visits = 100
 	}
 	f := e2e.StartCluster(t, localcluster.Options{Prepare: func(n *localcluster.Node) error {
-		options := []byte("remoted.verify_msg_id=1\nremoted.worker_pool=1\n")
+		options := []byte("auth.open_enrolment=1\nremoted.verify_msg_id=1\nremoted.worker_pool=1\n")
 		if err := os.WriteFile(filepath.Join(n.Home, "etc/local_internal_options.conf"), options, 0o640); err != nil {
 			return err
 		}

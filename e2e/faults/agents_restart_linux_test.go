@@ -92,7 +92,7 @@ func TestRestart_KeepsSockets(t *testing.T) {
 	for _, protocol := range protocols {
 		check.Must(t, e2e.AddSection(n, e2e.SyslogSection(protocol, syslogPort)))
 	}
-	e2e.Put(t, n, layout.LocalInternalOptions, "remoted.verify_msg_id=1\nremoted.worker_pool=1\n")
+	e2e.Put(t, n, layout.LocalInternalOptions, "auth.open_enrolment=1\nremoted.verify_msg_id=1\nremoted.worker_pool=1\n")
 	systemd := newFakeSystemd(t, n.Home)
 	systemd.start()
 	peer := &badPeers{t: t, address: n.AgentAddress(), key: e2e.NewKeys(t, n, 1)[0]}

@@ -92,7 +92,7 @@ indexer: {alerts: true, hosts: [%q], ca_files: [%q], username: testudo, password
 		// Without the alert about its start, a node creates its own index only when the test wants it.
 		"etc/rules/start.xml":       `<group name="soak,"><rule id="100001" level="0"><if_sid>502</if_sid><description>Start</description></rule></group>`,
 		"etc/indexer.pass":          "soak",
-		layout.LocalInternalOptions: "analysisd.min_rotate_interval=10\nmonitord.day_wait=0",
+		layout.LocalInternalOptions: "auth.open_enrolment=1\nanalysisd.min_rotate_interval=10\nmonitord.day_wait=0",
 		"etc/ossec.conf": string(conf) + `<ossec_config><global><rotate_interval>10s</rotate_interval></global>
 <labels><label key="site">own</label></labels></ossec_config>`,
 	} {

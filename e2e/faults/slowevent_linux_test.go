@@ -31,7 +31,7 @@ func TestKill_DuringASlowEvent(t *testing.T) {
 	const rule = `<group name="jobs,"><rule id="100900" level="5"><regex type="pcre2">%s</regex><description>Twice</description></rule></group>`
 	f := e2e.NewCluster(t, localcluster.Options{})
 	n := f.Master()
-	e2e.Put(t, n, "etc/local_internal_options.conf", "analysisd.event_threads=1\n")
+	e2e.Put(t, n, "etc/local_internal_options.conf", "auth.open_enrolment=1\nanalysisd.event_threads=1\n")
 	e2e.Put(t, n, "etc/rules/jobs.yml", unapprovedJobs)
 	e2e.Put(t, n, "etc/rules/twice.xml", fmt.Sprintf(rule, `(\w+).*again\1`))
 	e2e.Start(t, f)

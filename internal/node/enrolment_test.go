@@ -43,6 +43,7 @@ func enrolmentHome(t *testing.T, name string, role config.Role, port int) *confi
 		t.Fatal(err)
 	}
 	c.Auth.Present, c.Auth.Port, c.Auth.Purge = true, 0, true
+	c.Auth.OpenConfirmed = true
 	c.Testudo.Enrolment.Address = "127.0.0.1"
 	return c
 }

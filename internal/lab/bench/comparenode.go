@@ -60,7 +60,7 @@ func newComparedFleet(ctx context.Context, dir string, o CompareOptions, z zone,
 			}
 		}
 		// The pause after midnight only has to cover the rotation.
-		return os.WriteFile(filepath.Join(n.Home, layout.LocalInternalOptions), []byte("monitord.day_wait=2\n"), 0o640)
+		return os.WriteFile(filepath.Join(n.Home, layout.LocalInternalOptions), []byte("auth.open_enrolment=1\nmonitord.day_wait=2\n"), 0o640)
 	}
 	return localcluster.New(ctx, localcluster.Options{
 		Dir:     dir,

@@ -122,7 +122,7 @@ func oneRun(ctx context.Context, o Options, m *integritySamples) (err error) {
 			}
 			// Turn off the building of merged.mg, which is not part of this benchmark.
 			options := filepath.Join(n.Home, layout.LocalInternalOptions)
-			if err := os.WriteFile(options, []byte("remoted.merge_shared=0\n"), 0o640); err != nil {
+			if err := os.WriteFile(options, []byte("auth.open_enrolment=1\nremoted.merge_shared=0\n"), 0o640); err != nil {
 				return err
 			}
 			return o.Tree.Write(n.Home)

@@ -113,6 +113,6 @@ func (n *Node) writeLogs() {
 		}
 	}
 	n.Write("logs/ossec.log", log.String())
-	n.Write(layout.LocalInternalOptions, "monitord.rotate_log=0\n") // just after midnight, the lines are yesterday's
+	n.Write(layout.LocalInternalOptions, "auth.open_enrolment=1\nmonitord.rotate_log=0\n") // just after midnight, the lines are yesterday's
 	n.Write("stats/totals/2019/Aug/ossec-totals-27.log", "0-5715-3-2\n0-5716-5-1\n0--3--40--5--0\n\n1-5715-3-4\n1--4--25--0--0\n\n")
 }

@@ -88,7 +88,7 @@ func (s *mailServer) MailTortoises(n *localcluster.Node) error {
 	if err := Save(n.Home, "etc/rules/tortoise.xml", []byte(TortoiseRule)); err != nil {
 		return err
 	}
-	if err := Save(n.Home, layout.LocalInternalOptions, []byte("maild.grouping=0\n")); err != nil {
+	if err := Save(n.Home, layout.LocalInternalOptions, []byte("auth.open_enrolment=1\nmaild.grouping=0\n")); err != nil {
 		return err
 	}
 	return EditConf(n, "<global>", "<global><email_notification>yes</email_notification><smtp_server>"+s.Addr().String()+"</smtp_server>"+

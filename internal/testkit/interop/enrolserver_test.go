@@ -34,15 +34,24 @@ const authSection = `
 </ossec_config>
 `
 
-// addAuth picks an enrolment port and appends authSection to the node's ossec.conf.
+// addAuth picks an enrolment port and appends authSection to the node's ossec.conf. It confirms open
+// enrolment, for a Testudo node that takes the home over.
 func (n *node) addAuth() error {
 	n.enrolPort = freeport.New(n.cluster.t)
-	f, err := os.OpenFile(filepath.Join(n.home, "etc/ossec.conf"), os.O_WRONLY|os.O_APPEND, 0)
-	if err != nil {
-		return err
+	for file, text := range map[string]string{
+		"etc/ossec.conf":                  fmt.Sprintf(authSection, n.enrolPort),
+		"etc/local_internal_options.conf": "auth.open_enrolment=1\n",
+	} {
+		f, err := os.OpenFile(filepath.Join(n.home, file), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o644)
+		if err != nil {
+			return err
+		}
+		_, err = f.WriteString(text)
+		if err := errors.Join(err, f.Close()); err != nil {
+			return err
+		}
 	}
-	_, err = fmt.Fprintf(f, authSection, n.enrolPort)
-	return errors.Join(err, f.Close())
+	return nil
 }
 
 // enrolAddress returns the address of the node's enrolment port.

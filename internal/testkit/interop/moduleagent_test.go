@@ -78,7 +78,7 @@ func newManager(t *testing.T, master impl, workers ...impl) *cluster {
 	}
 	c.master.publish(keysFile, moduleAgentKeys())
 	if master == theirs {
-		c.master.publish("etc/local_internal_options.conf", singleThreads)
+		c.master.publish("etc/local_internal_options.conf", "auth.open_enrolment=1\n"+singleThreads)
 	}
 	return c
 }
