@@ -47,6 +47,11 @@ var knownFailures = []knownFailure{
 		"a node has the further default role analyst",
 	},
 	{
+		regexp.MustCompile(`^rbac_white_security-(008\.1|009\.1|011\.1|015\.2|019\.[234]) `),
+		regexp.MustCompile(`you can't give rights that you don't have`),
+		"the caller changes a user or role that has rights which the caller lacks; Wazuh allows that",
+	},
+	{
 		regexp.MustCompile(`^agent_POST-005\.7 `),
 		regexp.MustCompile(`Invalid field found`),
 		"the body has an unknown member, which the specification and Wazuh 4.7.5's code refuse",
