@@ -160,8 +160,8 @@ func (cr *clusterReader) option(option *ossecxml.Element) {
 		}
 		return
 	}
-	if first := cr.lines[name]; cr.given[name] != "" {
-		cr.warnf(option.Line, "cluster."+name, "option '%s' is given again (first on line %d); the last one counts", name, first)
+	if cr.given[name] != "" {
+		cr.warnf(option.Line, "cluster."+name, "option '%s' is given again (first on line %d); the last one counts", name, cr.lines[name])
 	}
 	cr.given[name] = option.Text
 	cr.note(name, option.Line)
