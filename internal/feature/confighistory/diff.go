@@ -20,6 +20,7 @@ import (
 	"testudo/internal/cluster/exchange/settings"
 	"testudo/internal/files/manifest"
 	"testudo/internal/installation/layout"
+	"testudo/internal/platform/secretmask"
 )
 
 // maxDiff is the size after which a diff only names the remaining files.
@@ -147,7 +148,7 @@ func (v revision) writeHunks(b *strings.Builder) {
 	}
 	fmt.Fprintf(b, "--- %s\n+++ %s\n", escape(names[0]), escape(names[1]))
 	// <options> is secret in ossec.conf but not in a rule, so rules are masked as plain text.
-	old, new, mask := v.old, v.new, redact.Text
+	old, new, mask := v.old, v.new, secretmask.Text
 	if !settings.InRuleset(v.Path) && !isBelow(v.Path, []string{layout.RulesDir, layout.DecodersDir, layout.ListsDir}) {
 		lines := redact.Lines
 		if v.Source == SettingsSource && path.Ext(v.Path) == ".yaml" {

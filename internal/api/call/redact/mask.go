@@ -13,11 +13,12 @@ import (
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/jsontext"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/secretmask"
 	"testudo/internal/platform/spelling"
 )
 
 // Mask is the placeholder that is shown instead of a credential.
-const Mask = "***"
+const Mask = secretmask.Mask
 
 // secretName matches the options whose whole value is a credential, or may hold one.
 var secretName = lazyregexp.New(`^(?:hook_url|proxy_url|header|body|options|arguments|secret_value|external_id|authd\.pass|` +
@@ -46,49 +47,6 @@ func isSecret(name, value string) bool {
 		return value == Mask || clusterKey.MatchString(value)
 	}
 	return name != "use_password" && (secretName.MatchString(name) || isMisspelt(name))
-}
-
-// inline matches credentials inside other text, such as a URL, a command or a line of a
-// log. The only capture group is the credential. A pattern runs only on text that contains
-// one of its keywords.
-var inline = []struct {
-	words   string
-	pattern *lazyregexp.Regexp
-}{
-	{"://", lazyregexp.New(`://[^\s/:@]*:([^\s/]+)@`)},
-	{"password= passwd= secret= token= key= sig=",
-		lazyregexp.New(`(?i)(?:password|passwd|secret|token|(?:api|access|secret)[_-]?key|[?&;]sig)=("[^"\n]+"|'[^'\n]+'|[^\s&"'<]+)`)},
-	{"--", lazyregexp.New(`(?i)(?:^|\s)--(?:[\w-]*(?:password|secret|token)|(?:api|access|secret|account)[_-]?key) +("[^"\n]+"|'[^'\n]+'|[^\s<-][^\s<]*)`)},
-	{"authorization: key:", lazyregexp.New(`(?i)(?:authorization: *\w+ +|api-?key: *)([^\s"'<]+)`)},
-	{"curl", lazyregexp.New(`\bcurl\b[^\n]*?\s(?:-u|--user) *["']?[^\s:]+:([^\s"'<]+)`)},
-	{"mysql mariadb", lazyregexp.New(`\b(?:mysql|mariadb)[^\n|;]*?\s-p("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
-	{"sshpass", lazyregexp.New(`\bsshpass +-p *("[^"\n]+"|'[^'\n]+'|[^\s"'<]+)`)},
-	{"hook", lazyregexp.New(`https://(?:hooks\.slack\.com|discord\.com/api/webhooks|[\w.-]+\.webhook\.office\.com)/([^\s"'<]+)`)},
-	{"chosen", lazyregexp.New(`Random password chosen for agent authentication: *([^\s"]+)`)},
-}
-
-// Text masks the credentials that can be recognised in plain text.
-func Text(text string) string {
-	lower := strings.ToLower(text)
-	for _, kind := range inline {
-		for word := range strings.SplitSeq(kind.words, " ") {
-			if strings.Contains(lower, word) {
-				text = maskGroup(kind.pattern, text)
-				break
-			}
-		}
-	}
-	return text
-}
-
-func maskGroup(pattern *lazyregexp.Regexp, text string) string {
-	var masked strings.Builder
-	done := 0
-	for _, at := range pattern.FindAllStringSubmatchIndex(text, -1) {
-		masked.WriteString(text[done:at[2]] + Mask)
-		done = at[3]
-	}
-	return masked.String() + text[done:]
 }
 
 // XML masks the credentials in a configuration, or in any other text.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"testudo/internal/platform/secretmask"
 )
 
 // harmless lists the options that a user may edit in an entry whose credential is masked.
@@ -54,9 +56,7 @@ func (t token) isMask() bool {
 	if t.kind == secretToken {
 		return t.text == Mask
 	}
-	const probe = "x*x" // a stand-in that every pattern in "inline" accepts as a credential
-	probed := strings.ReplaceAll(t.text, Mask, probe)
-	return strings.Contains(t.text, Mask) && strings.Count(Text(probed), probe) < strings.Count(probed, probe)
+	return secretmask.HasMask(t.text)
 }
 
 // Restore replaces each Mask in an uploaded configuration by the credential that it hides in

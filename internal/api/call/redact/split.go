@@ -6,6 +6,7 @@ import (
 
 	"testudo/internal/installation/config"
 	"testudo/internal/platform/lazyregexp"
+	"testudo/internal/platform/secretmask"
 )
 
 type tokenKind int
@@ -34,7 +35,7 @@ func (t token) masked() string {
 	case endToken:
 		return t.text
 	default:
-		return Text(t.text)
+		return secretmask.Text(t.text)
 	}
 }
 
