@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -86,7 +87,9 @@ func TestHealthAlerts_JoinedCluster(t *testing.T) {
 	check.Must(t, f.WaitMembers(e2e.Within(t, e2e.Patience)))
 	master := e2e.ElectedMaster(t, f)
 	worker := f.Workers()[0]
-	check.Must(t, e2e.AddSection(master, webhookSection(chat.url)))
+	pager, pages := startHooks(t)
+	const pagerSection = "<integration><name>pagerduty</name><api_key>k</api_key><hook_url>%s</hook_url><level>12</level></integration>"
+	check.Must(t, e2e.AddSection(master, webhookSection(chat.url)+fmt.Sprintf(pagerSection, pager)))
 	e2e.AwaitText(t, f.Nodes(), config.ConfPath, chat.url)
 
 	check.Must(t, worker.Kill())
@@ -97,6 +100,13 @@ func TestHealthAlerts_JoinedCluster(t *testing.T) {
 	master = e2e.ElectedMaster(t, f, master, worker)
 	check.Must(t, worker.Start())
 	chat.expect(t, "node-down ended "+worker.Name)
+	check.Within(t, e2e.Patience, func() string {
+		trigger := regexp.MustCompile(`("dedup_key":"\w+"),"event_action":"trigger".*"node-down"`).FindStringSubmatch(pages.String())
+		if trigger == nil || pages.Count(trigger[1]+`,"event_action":"resolve"`) == 0 {
+			return fmt.Sprintf("the incident isn't resolved: %s", pages)
+		}
+		return ""
+	})
 
 	check.Must(t, f.WaitMembers(e2e.Within(t, e2e.Patience)))
 	check.Must(t, master.Kill())

@@ -134,6 +134,7 @@ func (s *notifications) use(cfg *config.Config) error {
 		Home: b.home, MaxAge: cfg.Testudo.Notifications.MaxAge, Log: log, Health: b.health, Notifier: b.notifier,
 		Clock:       b.clock,
 		Groups:      s.groups,
+		Author:      forward.AuthorOf(cfg),
 		HasUnusable: len(unusable) > 0 || isFallback,
 	}
 	if err := s.pool.Use(options, all); err != nil {
@@ -199,20 +200,16 @@ func allDestinations(
 	return slices.Concat(all, indexer.Destinations(o), bucketout.Destinations(uploads)), counts, nil
 }
 
-func linksOf(cfg *config.Config) forward.Links {
-	return forward.Links{PageURL: cfg.PageURL(), Node: cfg.Cluster.NodeName}
-}
-
 func mailDestinations(b *base, cfg *config.Config, _ answers) ([]forward.Destination, error) {
 	if !cfg.Notifications.Mail.Enabled {
 		return nil, nil
 	}
-	return mail.Destinations(&cfg.Notifications.Mail, mail.Options{Dir: cfg.Home, Advise: b.advise, Links: linksOf(cfg)})
+	return mail.Destinations(&cfg.Notifications.Mail, mail.Options{Dir: cfg.Home, Advise: b.advise, Links: forward.LinksOf(cfg)})
 }
 
 func integrationDestinations(b *base, cfg *config.Config, shown answers) (all []forward.Destination, err error) {
 	options := integration.Options{
-		Home: b.home, Release: b.homeRelease(), Links: linksOf(cfg), Advise: b.advise, HidesAnswers: shown == hideAnswers,
+		Home: b.home, Release: b.homeRelease(), Links: forward.LinksOf(cfg), Advise: b.advise, HidesAnswers: shown == hideAnswers,
 		Debug: func() bool { return b.log.Enabled(context.Background(), slog.LevelDebug) },
 	}
 	for i := range cfg.Notifications.Integrations {

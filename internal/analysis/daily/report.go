@@ -68,6 +68,7 @@ func (r *report) Add(a *forward.Alert) {
 		!strings.Contains(a.SrcIP, r.c.SrcIP) || !strings.Contains(a.User, r.c.User) {
 		return
 	}
+	a = a.Masked() // reports are mailed
 	r.matched++
 	r.first, r.last = cmp.Or(r.first, a.Stamp), a.Stamp
 	for _, field := range []string{"srcip", "user", "location", "filename"} {

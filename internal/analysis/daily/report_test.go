@@ -95,3 +95,11 @@ func TestReportText_NamesTheAuthorsOfSigmaRules(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestReport_MasksSecrets(t *testing.T) {
+	const command = "** Alert 1.0: - audit,\n2026 Dec 17 10:00:00 db->a\nRule: 1 (level 9) -> 'Ran with sesame'\nmysqldump --password=sesame"
+	got := reportOf(t, config.Report{ShowLogs: true}, command)
+	if strings.Contains(got, "sesame") || !strings.Contains(got, "mysqldump --password=***") {
+		t.Errorf("got %s", got)
+	}
+}

@@ -63,6 +63,7 @@ type Alert struct {
 	agentID    string   // set only if the source is JSON
 	agentName  string   // likewise
 	hostname   string   // host name of the syslog header; set only for the node's own agent id
+	link       string   // replaces the usual result of Links.To
 	start, end position // where the record starts and ends
 }
 

@@ -29,9 +29,9 @@
 // # Urgent alerts and counts
 //
 // An urgent alert also overtakes the waiting mails whenever these are five seconds late
-// (urgent.go).
+// (urgent.go). breakin.go tells a new break-in from a repetition.
 //
-// The counts of folded messages and of bots' noise are part of the saved state, so they survive a
+// The counts of folded messages, of bots' noise and of skipped alerts (summary.go) are part of the saved state, so they survive a
 // restart and a crash (foldstate.go). The noise's count goes out at once when the node leaves the
 // cluster.
 package forward

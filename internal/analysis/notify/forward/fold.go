@@ -55,6 +55,7 @@ func (f *Forwarder) deliverFolded(ctx, sending context.Context, q *foldQueue, be
 		f.setOldest(oldest.First, oldest.At.File, oldest.At.Offset)
 		if m := run.choose(); m != nil {
 			run.attempt(ctx, sending, m)
+			f.sendSummaryIfDue(ctx, sending)
 		} else {
 			f.wait(ctx, min(firstPause, time.Until(run.retryAt)))
 		}
@@ -80,28 +81,30 @@ func (f *foldSender) collect(ctx context.Context) {
 
 // skipOld gives up the messages whose alerts are all older than Options.MaxAge.
 func (f *foldSender) skipOld() {
-	old := f.queue.filter(func(m *message) bool { return f.o.isTooOld(m.Last) })
+	old := f.queue.filter(func(m *message) bool { return f.o.isTooOld(m.Last) && !f.resolves(m) })
 	for _, m := range old {
-		f.giveUp(&f.status.Skipped, m, skippedMessage, skippedCause)
+		if m.isEcho() {
+			f.countLoss(&f.status.Skipped, 1, skippedMessage, skippedCause)
+		} else {
+			f.skip(m.Fold)
+		}
+		f.queue.remove(m)
 	}
 	if len(old) > 0 {
 		f.saveQueue(f.queue)
 	}
 }
 
-func (f *foldSender) giveUp(counter *uint64, m *message, text, cause string) {
-	if m.Count == 1 && m.alert().isEcho() {
-		f.countLoss(counter, 1, text, cause)
-	} else {
-		f.lose(counter, loss{Alerts: m.Count, span: spanOf(m.First, m.Last)}, text, cause)
-	}
-	f.queue.remove(m)
+// resolves reports whether the delivery of m would resolve an incident.
+func (f *foldSender) resolves(m *message) bool {
+	return m.Count == 1 && m.problem.HasEnded && f.d.Resolves != nil && f.d.Resolves()
 }
 
 // choose returns the message to try now, or nil.
 func (f *foldSender) choose() *message {
 	mayRetry := !time.Now().Before(f.retryAt)
-	ready := f.queue.filter(func(m *message) bool { return mayRetry || !m.isRefused })
+	inTurn := f.queue.inTurn()
+	ready := slices.DeleteFunc(slices.Clone(inTurn), func(m *message) bool { return m.isRefused && !mayRetry })
 	if len(ready) > 0 && f.overtakes >= maxOvertakes {
 		return ready[0]
 	}
@@ -110,7 +113,7 @@ func (f *foldSender) choose() *message {
 	}
 	// All messages were refused. The outage may be over although the most urgent one still fails.
 	f.mustProbe = false
-	return f.queue.messages[rand.IntN(len(f.queue.messages))] //nolint:gosec // the choice needn't be unpredictable
+	return inTurn[rand.IntN(len(inTurn))] //nolint:gosec // the choice needn't be unpredictable
 }
 
 // attempt sends m once.
@@ -182,7 +185,8 @@ func (f *foldSender) refused(m *message, err error) {
 	switch {
 	case !isToBlame:
 	case m.Count == 1:
-		f.giveUp(&f.status.Failed, m, refusedMessage, err.Error())
+		f.loseAlerts(&f.status.Failed, []*Alert{m.alert()}, refusedMessage, err.Error())
+		f.queue.remove(m)
 		f.saveQueue(f.queue)
 	case m.sample != nil && !m.sample.Withheld:
 		m.sample.Withheld = true

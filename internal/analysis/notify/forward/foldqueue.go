@@ -3,8 +3,6 @@ package forward
 import (
 	"cmp"
 	"fmt"
-	"hash/fnv"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -57,9 +55,7 @@ func deviceOf(a *Alert) uint64 {
 	if a.agentID != event.NodeID {
 		return 0
 	}
-	hash := fnv.New64a()
-	_, _ = io.WriteString(hash, a.Location+"\x00"+a.hostname) // a hash can't fail
-	return hash.Sum64()
+	return hashOf(a.Location, a.hostname)
 }
 
 // merge adds alerts. It leaves the level as it is.
@@ -86,8 +82,9 @@ type message struct {
 	At       position `json:"at"`               // position of the first alert
 	IsHealth bool     `json:"health,omitempty"` // that alert is about the cluster
 
-	sample    *Alert // the first alert; nil if its file is gone
-	latest    *Alert // the newest alert of at most maxSampleBytes, or nil
+	sample    *Alert  // the first alert; nil if its file is gone
+	latest    *Alert  // the newest alert of at most maxSampleBytes, or nil
+	problem   Problem // that of the first alert
 	isRefused bool
 	strikes   int // refusals since the destination has accepted another message in between
 }
@@ -107,6 +104,8 @@ func (m *message) alert() *Alert {
 	return a
 }
 
+func (m *message) isEcho() bool { return m.Count == 1 && m.alert().isEcho() }
+
 // notice returns an alert without any of an agent's text.
 func (m *message) notice() *Alert {
 	const format = `{"timestamp":%q,"rule":{"level":%d,"id":"%d","description":"The text was refused or is gone; follow the link."},"agent":{"id":%s}}`
@@ -118,9 +117,11 @@ func (m *message) notice() *Alert {
 // keep makes a the message's sample. If the backlog is large, it shortens a long alert.
 func (m *message) keep(a *Alert, backlog int) {
 	m.sample = a
+	m.problem = a.Problem()
 	if backlog <= smallBacklog || len(a.Record) <= maxSampleBytes {
 		return
 	}
+	a = a.Masked() // a secret that is cut off might not be recognised later
 	shortened := a.JSON(maxSampleBytes)
 	m.sample, _ = JSON.Parse(string(shortened))
 	if m.sample != nil {
@@ -137,6 +138,7 @@ const (
 	byRuleAndAgent breadth = iota
 	byRule
 	byLevel
+	byLevelWithHealth // also the alerts about problems
 )
 
 // foldKey is equal for the alerts that share a message.
@@ -156,10 +158,10 @@ type foldQueue struct {
 
 func (q *foldQueue) keyOf(m *message) foldKey {
 	switch b := q.breadths[m.Level]; {
-	case b == byLevel:
-		return foldKey{level: m.Level}
-	case m.IsHealth: // one rule covers many problems, and their beginnings and ends must stay in order
+	case m.IsHealth && b != byLevelWithHealth: // one rule covers many problems, and their beginnings and ends must stay in order
 		return foldKey{alone: m.At}
+	case b >= byLevel:
+		return foldKey{level: m.Level}
 	case b == byRule:
 		return foldKey{level: m.Level, rule: m.RuleID}
 	}
@@ -168,7 +170,7 @@ func (q *foldQueue) keyOf(m *message) foldKey {
 
 // add queues an alert.
 func (q *foldQueue) add(a *Alert) {
-	m := &message{Fold: foldOf(a), At: a.start, IsHealth: a.HealthField("state") != ""}
+	m := &message{Fold: foldOf(a), At: a.start, IsHealth: a.HealthField("state") != "" || a.Problem().Key != ""}
 	if len(a.Record) <= maxSampleBytes {
 		m.latest = a
 	}
@@ -228,6 +230,17 @@ func (q *foldQueue) remove(m *message) {
 // filter returns the messages for which has is true.
 func (q *foldQueue) filter(has func(*message) bool) []*message {
 	return slices.DeleteFunc(slices.Clone(q.messages), func(m *message) bool { return !has(m) })
+}
+
+// inTurn returns the messages that may be sent now. The end of a problem waits for its beginning.
+func (q *foldQueue) inTurn() []*message {
+	waiting := map[string]bool{}
+	return q.filter(func(m *message) bool {
+		if m.problem.Key != "" && !m.problem.HasEnded {
+			waiting[m.problem.Key] = true
+		}
+		return !m.problem.HasEnded || !waiting[m.problem.Key]
+	})
 }
 
 // mostUrgent returns the oldest message of the highest level, or nil. Within that level, a rule

@@ -56,6 +56,10 @@ type Destination struct {
 	// RunsProgram reports whether Send would run a program at present. It may be nil.
 	RunsProgram func() bool
 
+	// Resolves reports whether Send resolves an incident when it gets the end of a Problem. Such an alert
+	// then passes all filters and never expires, because any node may have opened the incident. It may be nil.
+	Resolves func() bool
+
 	// Mode returns how the destination takes alerts at present. If it is nil, that is InOrder.
 	Mode func() Mode
 
@@ -164,6 +168,9 @@ type Options struct {
 	Log    *slog.Logger
 	Health *status.Board      // may be nil
 	Clock  *trustedtime.Clock // may be nil
+
+	// Author describes the node in the summaries of skipped alerts. If it is nil, none are sent.
+	Author *Author
 
 	// Groups finds the groups of an agent whose alert doesn't name them. It may be nil.
 	Groups GroupFinder

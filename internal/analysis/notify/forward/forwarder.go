@@ -70,6 +70,9 @@ type Forwarder struct {
 	evidence   evidence
 
 	urgentSearch urgentSearch
+	breakIns     breakIns
+	deliveredAt  time.Time // of the latest delivery that counts towards the hourly limit
+	summary      summaryAttempts
 	unflushed    span      // span of the records in d.Bulk
 	lostEarlier  span      // span of the loss from before a restart or reload
 	batchSize    int       // the most alerts in the next batch
@@ -153,6 +156,7 @@ func (f *Forwarder) runAlerts(ctx, sending context.Context) {
 		if first == nil {
 			f.sendNoiseIfDue(ctx, sending)
 		}
+		f.sendSummaryIfDue(ctx, sending)
 		if first == nil && f.isUnconfirmed() {
 			f.confirm(ctx, sending)
 		}
@@ -276,7 +280,8 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 			continue
 		}
 		h, ok := f.d.Source.readHead(record)
-		if ok && !f.d.WantsRule(h.RuleID, h.Level, h.Mail) {
+		isWanted := ok && f.d.WantsRule(h.RuleID, h.Level, h.Mail)
+		if ok && !isWanted && !f.d.mayResolve(record) {
 			continue
 		}
 		var a *Alert
@@ -285,6 +290,13 @@ func (f *Forwarder) next(ctx context.Context) *Alert {
 		}
 		if !ok {
 			f.lose(&f.status.Unreadable, loss{Unreadable: 1}, damagedRecord, "see "+f.in.at.File)
+			continue
+		}
+		if f.d.resolves(a) {
+			a.locate(&f.in)
+			return a
+		}
+		if !isWanted {
 			continue
 		}
 		if !f.findGroups(ctx, a) {
@@ -320,10 +332,10 @@ func (f *Forwarder) skipIfOld(a *Alert) bool {
 	switch {
 	case !f.o.isTooOld(a.Time):
 		return false
-	case f.lostEarlier.covers(spanOf(a.Time, a.Time)): // the saved position can precede skipped alerts
+	case a.isEcho(), f.lostEarlier.covers(spanOf(a.Time, a.Time)): // the saved position can precede skipped alerts
 		f.countLoss(&f.status.Skipped, 1, skippedMessage, skippedCause)
 	default:
-		f.loseAlerts(&f.status.Skipped, []*Alert{a}, skippedMessage, skippedCause)
+		f.skip(foldOf(a))
 	}
 	return true
 }

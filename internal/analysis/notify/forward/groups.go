@@ -30,6 +30,18 @@ type GroupFinder func(ctx context.Context, id agent.ID, name string) []string
 
 func (d *Destination) groupKey() string { return strings.Join(d.AgentGroups, ",") }
 
+// AgentGroups returns the groups by which destinations select, by the destinations' names.
+func (p *Pool) AgentGroups() map[string][]string {
+	all, _ := p.current()
+	groups := map[string][]string{}
+	for _, f := range all {
+		if f.d.AgentGroups != nil {
+			groups[f.d.Name] = f.d.AgentGroups
+		}
+	}
+	return groups
+}
+
 // findGroups sets a.AgentGroups, if the destination needs them and the alert lacks them. It reports
 // false if ctx ends first.
 func (f *Forwarder) findGroups(ctx context.Context, a *Alert) bool {

@@ -31,6 +31,7 @@ type testHome struct {
 	home   confine.Dir
 	health *status.Board
 	groups GroupFinder
+	author *Author
 	pool   *Pool
 	all    forwarders // of pool
 	stop   func()
@@ -157,7 +158,7 @@ func (s *testHome) start(destinations ...Destination) {
 		}
 	}
 	log := slog.New(slog.NewTextHandler(&s.log, nil))
-	pool := s.newPool(Options{Home: s.home, MaxAge: 3 * time.Hour, Log: log, Health: s.health, Groups: s.groups}, destinations...)
+	pool := s.newPool(Options{Home: s.home, MaxAge: 3 * time.Hour, Log: log, Health: s.health, Groups: s.groups, Author: s.author}, destinations...)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { _ = pool.Run(ctx) })

@@ -52,10 +52,7 @@ func (d *Destination) try(ctx context.Context, sample Sample) Trial {
 	if d.Mirror != nil {
 		return t.with(d.Mirror.Try(ctx))
 	}
-	record := sample.JSON
-	if d.Source == Text {
-		record = sample.Text
-	}
+	record := sample.of(d.Source)
 	if a, ok := d.Source.Parse(record); ok && d.Bulk == nil {
 		t.Filtered = !d.WantsRule(a.RuleID, a.Level, a.Mail) || !d.Wants(a)
 	}
@@ -97,14 +94,7 @@ type Backlog struct {
 func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination, hasUnusable bool) (list []Backlog) {
 	// Set no limit on the age, because alerts that are about to be skipped matter most.
 	o := Options{Home: home, MaxAge: math.MaxInt64, Log: slog.New(slog.DiscardHandler), HasUnusable: hasUnusable}
-	all := newForwarders(o, destinations)
-	orphans, _ := all.findOrphans(o) // load reports an unreadable directory
-	for _, old := range orphans {
-		if old.heir != nil && old.source == old.heir.d.Source { // as Pool.Use would, if the settings have changed
-			old.heir.stateFile = old.path
-		}
-	}
-	for _, f := range all {
+	for _, f := range inspectors(o, destinations) {
 		b := Backlog{Destination: f.d.Name, Expires: f.d.expires()}
 		if f.d.Mirror != nil {
 			w, err := f.d.Mirror.Inspect()
@@ -121,6 +111,18 @@ func Backlogs(ctx context.Context, home confine.Dir, destinations []Destination,
 		list = append(list, b)
 	}
 	return list
+}
+
+// inspectors returns Forwarders that only read the saved positions; don't run them.
+func inspectors(o Options, destinations []Destination) forwarders {
+	all := newForwarders(o, destinations)
+	orphans, _ := all.findOrphans(o) // load reports an unreadable directory
+	for _, old := range orphans {
+		if old.heir != nil && old.source == old.heir.d.Source { // as Pool.Use would, if the settings have changed
+			old.heir.stateFile = old.path
+		}
+	}
+	return all
 }
 
 // findOldest reads from the saved position until it has set f.oldest, or no record is left.

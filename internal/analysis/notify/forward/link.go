@@ -6,7 +6,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"testudo/internal/installation/config"
 )
+
+const alertsPath = "/page/alerts"
 
 // Links makes the links from messages to the web UI.
 type Links struct {
@@ -14,12 +18,19 @@ type Links struct {
 	Node    string // the node that has raised the alerts
 }
 
+// LinksOf returns the Links of a node with the configuration cfg.
+func LinksOf(cfg *config.Config) Links {
+	return Links{PageURL: cfg.PageURL(), Node: cfg.Cluster.NodeName}
+}
+
 // To returns the address of an alert, or of the list of the alerts that it stands for.
 func (l Links) To(a *Alert) string {
-	list := l.PageURL + "/page/alerts"
+	list := l.PageURL + alertsPath
 	switch {
 	case l.PageURL == "":
 		return ""
+	case a.link != "":
+		return a.link
 	case a.Fold != nil && (a.Fold.Count > 1 || a.File == ""):
 		return list + "?" + l.searchFor(a.Fold, a.Device).Encode()
 	case a.File == "": // a sample
@@ -29,6 +40,18 @@ func (l Links) To(a *Alert) string {
 		return list + "?" + l.searchFor(second, "").Encode()
 	}
 	return list + "/" + url.PathEscape(l.Node) + "/" + a.Place()
+}
+
+// toLevels returns the address of the list of the node's alerts of some levels and times, or "".
+func (l Links) toLevels(lowest, highest int, times span) string {
+	if l.PageURL == "" {
+		return ""
+	}
+	all := &Fold{
+		Level: highest, Noise: &Noise{LowestLevel: lowest, HasMoreRules: true},
+		First: time.UnixMilli(times.Since), Last: time.UnixMilli(times.Until - 1),
+	}
+	return l.PageURL + alertsPath + "?" + l.searchFor(all, "").Encode()
 }
 
 // searchFor returns the parameters with which the web UI lists folded alerts. device is that of one of them.

@@ -169,11 +169,11 @@ func (f *Forwarder) sendNoiseIfDue(ctx, sending context.Context) {
 	if m.Count == 0 || !isDue || !mayTry {
 		return
 	}
-	lost := loss{Alerts: m.Count, span: spanOf(m.First, m.Last)}
 	switch {
 	case f.o.isTooOld(m.Last):
-		f.lose(&f.status.Skipped, lost, skippedMessage, skippedCause)
+		f.skip(m.Fold)
 	case f.d.mode() != Folded:
+		lost := loss{Alerts: m.Count, span: spanOf(m.First, m.Last)}
 		f.lose(&f.status.Skipped, lost, skippedMessage, "the destination's messages can't show the count of bots' alerts")
 	case !f.sendNoise(ctx, sending):
 		return

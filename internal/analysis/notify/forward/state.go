@@ -37,10 +37,11 @@ type state struct {
 	Sent  int    `json:"sent,omitempty"`  // number of deliveries in that hour
 	Level int    `json:"level,omitempty"` // the highest level that was delivered in that hour
 
-	Lost     loss        `json:"lost,omitzero"` // only if alerts were skipped
-	UnderWay underWay    `json:"under_way,omitzero"`
-	Queue    *savedQueue `json:"queue,omitempty"` // only in the mode Folded
-	Noise    *heldNoise  `json:"noise,omitempty"` // the noise before the position, or before Queue.Read
+	Lost     loss          `json:"lost,omitzero"` // only if alerts were skipped
+	Skipped  skippedAlerts `json:"skipped,omitzero"`
+	UnderWay underWay      `json:"under_way,omitzero"`
+	Queue    *savedQueue   `json:"queue,omitempty"` // only in the mode Folded
+	Noise    *heldNoise    `json:"noise,omitempty"` // the noise before the position, or before Queue.Read
 
 	AgentGroups string `json:"agent_groups,omitempty"` // those of the destination that has filled Queue and Noise
 }
@@ -182,7 +183,7 @@ func (f *Forwarder) note() {
 	f.state.Lost = f.lossToSave()
 	data, err := f.encodeState()
 	f.mustNote = false
-	isTooLong := f.state.Noise != nil && len(data) > stateSize
+	isTooLong := (f.state.Noise != nil || f.state.Skipped.isPending()) && len(data) > stateSize
 	if err == nil && len(data) == f.savedSize && !isTooLong {
 		if f.noting == nil {
 			f.noting, _ = f.o.Home.OpenFile(f.stateFile, os.O_WRONLY, 0) // WriteAt fails for a nil file

@@ -16,11 +16,16 @@ const (
 	highLevel     = 12
 	criticalLevel = 15
 
-	// urgentPerHour is the number of deliveries beyond Destination.PerHour for critical alerts.
+	// urgentPerHour is the number of deliveries beyond Destination.PerHour that need no pause, and in which
+	// a critical alert may be repeated.
 	urgentPerHour = 6
+	// Each further delivery waits urgentPauseStep longer than the one before, up to maxUrgentPause. So a
+	// flood of different break-ins causes about 100 deliveries an hour, and none waits for the next hour.
+	urgentPauseStep = time.Second
+	maxUrgentPause  = time.Minute
 
 	urgentSearchDelay = 5 * time.Second // how late a delivery must be before urgent alerts overtake it
-	maxSentAhead      = 10_000          // no further alerts overtake while urgentSearch.sent has this many
+	maxSentAhead      = 10_000          // further alerts that overtake are repeated in their turn
 )
 
 // startHour resets the counts if a new clock hour has begun, and returns the end of the hour.
@@ -30,6 +35,7 @@ func (f *Forwarder) startHour() (end time.Time) {
 		f.state.Hour = hour.Unix()
 		f.state.Sent = 0
 		f.state.Level = 0
+		f.breakIns = breakIns{}
 		f.urgentSearch.at = position{} // alerts that it has passed may be urgent now
 	}
 	return hour.Add(time.Hour)
@@ -37,16 +43,32 @@ func (f *Forwarder) startHour() (end time.Time) {
 
 // countDelivery counts a successful delivery towards the hourly limit.
 func (f *Forwarder) countDelivery(alerts []*Alert) {
+	if f.d.UrgentFirst {
+		f.startHour()
+	}
 	f.state.Sent++
+	f.deliveredAt = time.Now()
 	for _, a := range alerts {
 		f.state.Level = max(f.state.Level, a.Level)
+		if f.d.UrgentFirst {
+			f.breakIns.add(a)
+		}
 	}
 }
 
-// isUrgent reports whether a may exceed the hourly limit. The first alert of a higher level always
-// may, so that a flood can't use up the deliveries that a worse alert needs.
-func (f *Forwarder) isUrgent(a *Alert) bool {
-	if a.Level >= highLevel && a.Level > f.state.Level {
+// mustPause reports whether even an urgent delivery has to wait, because so many have exceeded the limit.
+func (f *Forwarder) mustPause() bool {
+	excess := f.state.Sent - f.d.PerHour - urgentPerHour
+	return f.d.PerHour > 0 && time.Since(f.deliveredAt) < min(time.Duration(excess)*urgentPauseStep, maxUrgentPause)
+}
+
+// isUrgent reports whether a may exceed the hourly limit.
+func (f *Forwarder) isUrgent(a *Alert) bool { return f.isUrgentAfter(&f.breakIns, a) }
+
+// isUrgentAfter is isUrgent, if the given break-ins are known. A new one is always urgent, and so is a
+// higher level, so that a flood can't use up the deliveries that they need.
+func (f *Forwarder) isUrgentAfter(known *breakIns, a *Alert) bool {
+	if a.Level >= highLevel && a.Level > f.state.Level || known.isNew(a) {
 		return true
 	}
 	hasSpare := f.d.PerHour == 0 || f.state.Sent < f.d.PerHour+urgentPerHour
@@ -71,7 +93,7 @@ func (f *Forwarder) waitForQuota(ctx, sending context.Context, alerts []*Alert) 
 		}
 		f.held = true
 		alerts = f.extend(ctx, alerts)
-		if slices.ContainsFunc(alerts, f.isUrgent) {
+		if !f.mustPause() && slices.ContainsFunc(alerts, f.isUrgent) {
 			break
 		}
 		f.sendUrgent(ctx, sending, alerts)
@@ -95,11 +117,11 @@ type urgentSearch struct {
 // sendUrgent makes one delivery of the urgent alerts that wait behind the alerts inTurn, if there
 // are any. Refused alerts keep their turn.
 func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
-	if !f.d.UrgentFirst || f.atEnd || len(f.urgentSearch.sent) >= maxSentAhead || time.Now().Before(f.urgentSearch.retryAt) {
+	if !f.d.UrgentFirst || f.atEnd || time.Now().Before(f.urgentSearch.retryAt) {
 		return
 	}
 	f.startHour()
-	if slices.ContainsFunc(inTurn, f.isUrgent) {
+	if f.mustPause() || slices.ContainsFunc(inTurn, f.isUrgent) {
 		return
 	}
 	alerts, end := f.findUrgent(ctx)
@@ -123,7 +145,7 @@ func (f *Forwarder) sendUrgent(ctx, sending context.Context, inTurn []*Alert) {
 	if f.urgentSearch.sent == nil {
 		f.urgentSearch.sent = map[position]bool{}
 	}
-	for _, a := range alerts {
+	for _, a := range alerts[:min(len(alerts), maxSentAhead-len(f.urgentSearch.sent))] {
 		f.urgentSearch.sent[a.start] = true
 	}
 }
@@ -137,7 +159,14 @@ func (f *Forwarder) findUrgent(ctx context.Context) (alerts []*Alert, end positi
 	}
 	search := f.newLookahead()
 	defer search.in.close()
-	search.d.Wants = func(a *Alert) bool { return f.isUrgent(a) && f.d.Wants(a) && !f.urgentSearch.sent[search.in.began] }
+	known := f.breakIns.clone() // with those of this delivery, so that repetitions don't fill it
+	search.d.Wants = func(a *Alert) bool {
+		if !f.isUrgentAfter(&known, a) || !f.d.Wants(a) || f.urgentSearch.sent[search.in.began] || f.o.isTooOld(a.Time) {
+			return false
+		}
+		known.add(a)
+		return true
+	}
 	search.held = f.held
 	search.in.at = f.in.at
 	if order.isBefore(f.in.at, f.urgentSearch.at) {

@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -58,4 +59,66 @@ func TestUrgent_SkipsTheDeliveredPartOfARestoredFile(t *testing.T) {
 			t.Errorf("got %+v", found)
 		}
 	})
+}
+
+// breakIn returns an alert of level 12 from an agent.
+func breakIn(agent, rule int, description string) string {
+	return strings.NewReplacer(`"5712"`, fmt.Sprintf(`"%d"`, rule), `"000","name":"m"`, fmt.Sprintf(`"%03d","name":"m%[1]d"`, agent)).
+		Replace(record(JSON, highLevel, description))
+}
+
+func limitedMail() Destination {
+	return Destination{PerHour: 1, Group: true, Splits: true, UrgentFirst: true}
+}
+
+func TestUrgent_ANewBreakInPassesButNotItsRepetition(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		login := func(client string) string {
+			return strings.Replace(breakIn(1, loginAfterGuessing, client), `"full_log"`, `"data":{"srcip":"`+client+`"},"full_log"`, 1)
+		}
+		s.start(limitedMail())
+		for _, step := range [][2]string{
+			{breakIn(1, 1, "first"), "first"}, {breakIn(2, 1, "host"), "host"}, {breakIn(1, 2, "rule"), "rule"},
+			{login("192.0.2.1"), "192.0.2.1"}, {login("192.0.2.2"), "192.0.2.2"},
+		} {
+			s.write(step[0])
+			s.expect(2*time.Second, step[1])
+		}
+		s.write(strings.Repeat(breakIn(1, 1, "x")+login("192.0.2.1"), maxGroupAlerts))
+		s.expect(time.Minute)
+		s.write(strings.Repeat(breakIn(3, 1, "new"), maxGroupAlerts))
+		s.expect(2*time.Second, "new")
+	})
+}
+
+func TestUrgent_FloodsOfBreakInsAreBounded(t *testing.T) {
+	inVirtualTime(t, func(s *testHome) {
+		s.start(limitedMail())
+		for i := range 3500 {
+			s.write(breakIn(1+i, 1, "x"))
+			s.pass(time.Second)
+		}
+		s.write(breakIn(9999, 2, "last"))
+		got := s.take(maxUrgentPause + time.Second)
+		if len(got) > 100 || !strings.Contains(got[len(got)-1], "last") {
+			t.Errorf("got %d mails", len(got))
+		}
+	})
+	var known breakIns
+	add := func(agent, rule int) bool {
+		a, _ := JSON.Parse(breakIn(agent, rule, "x"))
+		isNew := known.isNew(a)
+		known.add(a)
+		return isNew
+	}
+	for rule := range 2 * maxBreakInsOfSender {
+		if add(1, rule) != (rule < maxBreakInsOfSender) {
+			t.Fatalf("rule %d of one agent", rule)
+		}
+	}
+	for agent := range maxBreakIns {
+		if !add(2+agent, 1) || len(known.known) > maxBreakIns || len(known.bySender) > maxBreakIns {
+			t.Fatalf("agent %d", agent)
+		}
+	}
 }

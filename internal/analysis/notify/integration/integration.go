@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"unicode"
 
 	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
@@ -64,7 +65,7 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 	}
 	_, err = os.Lstat(i.programPath())
 	i.hadProgram = err == nil
-	return forward.Destination{
+	d := forward.Destination{
 		Name: NameOf(c), Source: forward.JSON, Retries: c.Retries, Config: []any{c, o.PageURL}, Files: c.Files(),
 		Settings: fmt.Sprintf("%q %q %q %s", c.HookURL.Reveal(), c.APIKey.Reveal(), c.Options.Reveal(), c.Key()) + c.HookURLFile + c.APIKeyFile,
 		Send:     i.send, Close: i.close, Answer: func() string { return i.answer },
@@ -74,20 +75,46 @@ func Destination(c *config.Integration, o Options) (forward.Destination, error) 
 		Wants: func(a *forward.Alert) bool {
 			return filter.Match(a, a.Location) && (len(groups) == 0 || slices.ContainsFunc(a.Groups, isListed))
 		},
-	}, nil
+	}
+	if i.webhookType() == config.TypePagerDuty {
+		d.Resolves = i.resolves
+	}
+	return d, nil
+}
+
+// resolves implements forward.Destination.Resolves. A template or a program decides itself what an alert does.
+func (i *integration) resolves() bool {
+	hasTemplate := i.Webhook != nil && (i.Webhook.BodyLine > 0 || i.Webhook.BodyFile != "")
+	command, err := i.findProgram()
+	return !hasTemplate && command == nil && err == nil
+}
+
+// masksSecrets reports whether the integration is a chat or a pager. A program or a section without a type
+// counts if its name has such a type as a word, as in custom-teams.
+func (i *integration) masksSecrets() bool {
+	isChatOrPager := func(kind string) bool { return config.IsChat(kind) || kind == config.TypePagerDuty }
+	if i.Type != "" && i.Type != config.TypeProgram {
+		return isChatOrPager(i.Type)
+	}
+	words := strings.FieldsFunc(strings.ToLower(i.Name), func(c rune) bool { return !unicode.IsLetter(c) })
+	return slices.ContainsFunc(words, isChatOrPager)
 }
 
 // send delivers an alert to the integration's program or webhook. It looks the program up
 // each time, so that an operator can install or repair it without a restart.
 func (i *integration) send(ctx context.Context, alerts []*forward.Alert) error {
+	a := alerts[0]
+	if i.masksSecrets() {
+		a = a.Masked()
+	}
 	switch command, err := i.findProgram(); {
 	case err != nil:
 		return forward.Unavailable(err, 0)
 	case command == nil:
-		return i.post(ctx, alerts[0])
+		return i.post(ctx, a)
 	default:
 		i.answer = "exit status 0" // read only after a success
-		return i.run(ctx, command, alerts[0])
+		return i.run(ctx, command, a)
 	}
 }
 

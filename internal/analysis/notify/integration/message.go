@@ -8,7 +8,6 @@ import (
 	"strings"
 	"unicode/utf16"
 
-	"testudo/internal/analysis/event"
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/platform/cjson"
 )
@@ -40,10 +39,18 @@ func (m *message) host() string {
 	return cmp.Or(m.Device, m.root.Get("agentless").Get("host").Text(), m.root.Get("agent").Get("name").Text(), "unknown")
 }
 
+// problem returns the problem whose beginning or end the message announces, unless it stands for several alerts.
+func (m *message) problem() forward.Problem {
+	if m.count() > 1 {
+		return forward.Problem{}
+	}
+	return m.Problem()
+}
+
 // grade returns how many of the ascending levels the alert reaches. The end of a problem of the
 // cluster reaches none: it has the level of the beginning only so that filters pass both.
 func (m *message) grade(levels ...int) int {
-	if m.HealthField("state") == string(event.HealthEnded) {
+	if m.problem().HasEnded {
 		return 0
 	}
 	n, _ := slices.BinarySearch(levels, m.Level+1)

@@ -188,9 +188,12 @@ func discordPause(u *url.URL, header http.Header) time.Duration {
 }
 
 // dedupKey is the same for the alerts of one rule about one machine, on every node, so that they
-// join an open incident. An alert about the cluster has its own key, because one rule covers many
-// problems. So does a summary of several agents or rules.
+// join an open incident. One rule covers many problems of the cluster, so each problem has its own
+// key, which its end shares. A summary of several agents or rules has its own key too.
 func dedupKey(m *message) string {
+	if key := m.problem().Key; key != "" {
+		return key
+	}
 	if m.HealthField("state") != "" || m.isMixed() {
 		return fmt.Sprintf("%x", sha256.Sum256(m.record))
 	}
@@ -205,6 +208,9 @@ func dedupKey(m *message) string {
 
 // pagerDutyEvent returns an event for the Events API v2.
 func pagerDutyEvent(m *message) object {
+	if m.problem().HasEnded { // PagerDuty ignores this event if no incident with the key is open
+		return object{"routing_key": m.apiKey, "event_action": "resolve", "dedup_key": dedupKey(m)}
+	}
 	const maxSummary, maxSource, maxDetails = 1024, 255, 500_000 // an event may have 512 KB
 	record := m.Advice.AddTo(m.record)
 	var details any = json.RawMessage(record)

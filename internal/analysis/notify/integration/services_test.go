@@ -213,3 +213,32 @@ func TestServices_AdviceTakesItsRoomFromTheLog(t *testing.T) {
 		t.Errorf("the message has %d bytes with advice, and %d without", len(with), len(without))
 	}
 }
+
+func TestPagerDuty_ResolvesAProblemWithItsFirstKey(t *testing.T) {
+	const began = `{"timestamp":"2026-12-18T21:38:02.882+0000","rule":{"level":12,"description":"Down","id":"181"},"agent":{"id":"000","name":"a"},` +
+		`"cluster":{"name":"c","node":"a"},"decoder":{"name":"testudo-health"},"location":"testudo-health",` +
+		`"data":{"cluster_health":{"state":"began","condition":"node-down","node":"w","since":"2026-12-18T21:38:00Z"}}}`
+	send := func(changes ...string) map[string]any {
+		record := strings.NewReplacer(changes...).Replace(began)
+		return decode(t, posted(t, config.Integration{Name: "pagerduty", APIKey: "k"}, record).body).(map[string]any)
+	}
+	key := send()["dedup_key"]
+	want := map[string]any{"routing_key": "k", "event_action": "resolve", "dedup_key": key}
+	for name, changes := range map[string][]string{
+		"from another node":    {`"a"`, `"b"`, "181", "182", `"level":12`, `"level":3`},
+		"of an agent's source": {`"000"`, `"007"`},
+	} {
+		if diff := cmp.Diff(want, send(append(changes, "began", "ended")...)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+	for name, changes := range map[string][]string{
+		"another node's problem": {`"w"`, `"x"`},
+		"a later occurrence":     {"21:38:00Z", "22:00:00Z"},
+		"an agent's imitation":   {`"000"`, `"007"`, `{"name":"testudo-health"}`, `{"name":"json"}`, "began", "ended"},
+	} {
+		if got := send(changes...); got["dedup_key"] == key || got["event_action"] != "trigger" {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}

@@ -108,10 +108,15 @@ func newDestination(c *config.Mail, r recipient, s style, o Options) forward.Des
 		WantsRule: func(_, _ int, mail bool) bool { return mail },
 		Group:     c.Grouping && r.format <= config.MailNoDelay,
 		Send: func(ctx context.Context, alerts []*forward.Alert) (err error) {
-			for _, a := range alerts {
+			masked := make([]*forward.Alert, len(alerts))
+			for i, a := range alerts {
 				a.LookUpAdvice(o.Advise)
+				masked[i] = a.Masked()
 			}
-			m := compose(c, r, s, alerts, time.Now())
+			m := compose(c, r, s, masked, time.Now())
+			for i, a := range alerts {
+				a.CutTo = masked[i].CutTo
+			}
 			if answer, err = deliver(ctx, o.Dir, m, &tokens); err == nil && m.cutTo > 0 {
 				alerts[len(alerts)-1].CutTo = m.cutTo // all earlier ones are withheld
 			}

@@ -384,3 +384,20 @@ func TestSend_Advice(t *testing.T) {
 		t.Errorf("got %q", messages)
 	}
 }
+
+func TestSend_MasksSecrets(t *testing.T) {
+	dir := t.TempDir()
+	program := filepath.Join(dir, "sendmail")
+	check.Must(t, os.WriteFile(program, []byte("#!/bin/sh\ncat >"+dir+"/got\n"), 0o750))
+	text, _ := forward.Text.Parse("** Alert 1.0: mail  - a,\n2026 Dec 18 21:38:02 db->a\nRule: 1 (level 9) -> 'Ran sesame'\nmysql -psesame\nword: sesame")
+	for _, a := range []*forward.Alert{text, alert(t, 9, "Ran sesame", `"full_log":"mysql -psesame"`), alert(t, 9, "d", `"data":{"a":"mysql -psesame"}`)} {
+		c := settings(program)
+		c.FullSubject = true
+		c.FromText = a == text
+		check.Must(t, send(t, c, a))
+		got, err := os.ReadFile(dir + "/got")
+		if err != nil || strings.Contains(string(got), "sesame") || !strings.Contains(string(got), "mysql -p***") {
+			t.Errorf("got %s, %v", got, err)
+		}
+	}
+}
