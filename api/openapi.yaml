@@ -4457,13 +4457,63 @@ paths:
             password: {from-body: password}
             protocol: {from-body: protocol}
             format: {from-body: format}
+    put:
+      operationId: editDestination
+      tags: [Destinations]
+      summary: Edit a destination
+      description: >-
+        Changes the given settings of a destination in the master's `ossec.conf`. The destination keeps its queue on every
+        node. A stored key is never sent to another URL, so give it again with a new URL. The user needs the permission for
+        all nodes.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/wait_for_complete"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/DestinationUpdate"}
+      responses:
+        "200": {$ref: "#/components/responses/DestinationChangeAnswer"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "406": {$ref: "#/components/responses/NotAcceptable"}
+        "408": {$ref: "#/components/responses/RequestTimeout"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "429": {$ref: "#/components/responses/TooManyRequests"}
+        "500": {$ref: "#/components/responses/InternalError"}
+        default: {$ref: "#/components/responses/OtherProblem"}
+      x-actions: ["cluster:update_config"]
+      x-errors: [2152, 2155, 2175, 2176, 4000]
+      x-calls:
+        - function: testudo.destinations.edit_destination
+          type: local_master
+          arguments:
+            name: {from-body: name}
+            level: {from-body: level}
+            groups: {from-body: groups}
+            url: {from-body: url}
+            key: {from-body: key}
+            noise: {from-body: noise}
+            ca: {from-body: ca}
+            to: {from-body: to}
+            from: {from-body: from}
+            server: {from-body: server}
+            username: {from-body: username}
+            password: {from-body: password}
+            protocol: {from-body: protocol}
+            format: {from-body: format}
+            unset: {from-body: unset}
     delete:
       operationId: removeDestination
       tags: [Destinations]
       summary: Remove a destination
       description: >-
-        Removes a destination from the master's `ossec.conf`, with the secrets that `addDestination` has stored. Alerts
-        that wait for it aren't sent. The user needs the permission for all nodes.
+        Removes a destination from the master's `ossec.conf`, with the secrets that `addDestination` has stored. If
+        alerts are queued for it, or a node doesn't respond, the request fails with error 2177 and the number of alerts,
+        unless it has `discard_queue`. The user needs the permission for all nodes.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/wait_for_complete"
@@ -4472,6 +4522,10 @@ paths:
           description: The destination's name or id.
           required: true
           schema: {type: string, maxLength: 400}
+        - name: discard_queue
+          in: query
+          description: Remove the destination even if that discards queued alerts.
+          schema: {type: boolean}
       responses:
         "200": {$ref: "#/components/responses/DestinationChangeAnswer"}
         "400": {$ref: "#/components/responses/BadRequest"}
@@ -4482,11 +4536,11 @@ paths:
         "500": {$ref: "#/components/responses/InternalError"}
         default: {$ref: "#/components/responses/OtherProblem"}
       x-actions: ["cluster:update_config"]
-      x-errors: [2152, 2155, 2175, 2176, 4000]
+      x-errors: [2152, 2155, 2175, 2176, 2177, 4000]
       x-calls:
         - function: testudo.destinations.remove_destination
           type: local_master
-          arguments: {name}
+          arguments: {name, discard_queue}
 
   /destinations/test:
     post:
@@ -13307,13 +13361,47 @@ components:
         protocol: {type: string, description: "For `syslog`: `udp`, the default, `tcp` or `tls`."}
         format: {type: string, description: "For `syslog`: `default`, `json`, `cef` or `splunk`."}
 
+    DestinationUpdate:
+      description: The settings of a destination to change. The others stay. A member that its type doesn't take is refused.
+      type: object
+      required: [name]
+      properties:
+        name: {type: string, description: The destination's name or id.}
+        level: {type: integer, description: The lowest level of its alerts.}
+        groups: {type: array, items: {type: string}, description: Send only the alerts of agents in these groups.}
+        url: {type: string, description: The webhook's URL.}
+        key: {type: string, description: "The integration key for `pagerduty`, or a bearer token for `webhook`."}
+        noise: {type: string, description: "For chats: `fold` or `send`."}
+        ca: {type: string, description: "The certificates that may sign the server's, in PEM format. Not for `mail`."}
+        to: {type: string, description: The new recipient of `mail`.}
+        from: {type: string, description: The sender of all mails.}
+        server: {type: string, description: "`HOST` or `HOST:PORT` of the syslog server, or of the server of all mails."}
+        username: {type: string, description: The login at the mail server.}
+        password: {type: string, description: Its password.}
+        protocol: {type: string, description: "For `syslog`: `udp`, `tcp` or `tls`."}
+        format: {type: string, description: "For `syslog`: `default`, `json`, `cef` or `splunk`."}
+        unset: {type: array, items: {type: string}, description: "The settings to remove: `groups`, `key`, `ca` or `username`."}
+
+    DiscardedQueue:
+      description: The alerts that were queued for a removed destination, on all nodes.
+      type: object
+      required: [alerts]
+      properties:
+        alerts: {type: integer}
+        partial: {type: boolean, description: "The count has stopped early, so there may have been more."}
+        missing_nodes:
+          description: The nodes whose queues aren't counted.
+          type: array
+          items: {$ref: "#/components/schemas/DestinationGap"}
+
     DestinationChange:
-      description: The result of adding or removing a destination.
+      description: The result of adding, editing or removing a destination.
       type: object
       required: [name, changed, nodes]
       properties:
         name: {type: string}
-        changed: {type: boolean, description: False if the destination was there already.}
+        changed: {type: boolean, description: False if the destination had these settings already.}
+        discarded: {$ref: "#/components/schemas/DiscardedQueue"}
         files: {type: array, items: {type: string}, description: The files that have changed.}
         warnings: {type: array, items: {type: string}, description: The warnings that the change has caused.}
         nodes:

@@ -825,10 +825,13 @@ type Destination struct {
 	Warnings []string `json:"warnings,omitempty,omitzero"`
 }
 
-// DestinationChange The result of adding or removing a destination.
+// DestinationChange The result of adding, editing or removing a destination.
 type DestinationChange struct {
-	// Changed False if the destination was there already.
+	// Changed False if the destination had these settings already.
 	Changed bool `json:"changed"`
+
+	// Discarded The alerts that were queued for a removed destination, on all nodes.
+	Discarded DiscardedQueue `json:"discarded,omitempty,omitzero"`
 
 	// Files The files that have changed.
 	Files []string         `json:"files,omitempty,omitzero"`
@@ -904,6 +907,54 @@ type DestinationTrial struct {
 	Ok     bool   `json:"ok"`
 }
 
+// DestinationUpdate The settings of a destination to change. The others stay. A member that its type doesn't take is refused.
+type DestinationUpdate struct {
+	// Ca The certificates that may sign the server's, in PEM format. Not for `mail`.
+	Ca string `json:"ca,omitempty,omitzero"`
+
+	// Format For `syslog`: `default`, `json`, `cef` or `splunk`.
+	Format string `json:"format,omitempty,omitzero"`
+
+	// From The sender of all mails.
+	From string `json:"from,omitempty,omitzero"`
+
+	// Groups Send only the alerts of agents in these groups.
+	Groups []string `json:"groups,omitempty,omitzero"`
+
+	// Key The integration key for `pagerduty`, or a bearer token for `webhook`.
+	Key string `json:"key,omitempty,omitzero"`
+
+	// Level The lowest level of its alerts.
+	Level int `json:"level,omitempty,omitzero"`
+
+	// Name The destination's name or id.
+	Name string `json:"name"`
+
+	// Noise For chats: `fold` or `send`.
+	Noise string `json:"noise,omitempty,omitzero"`
+
+	// Password Its password.
+	Password string `json:"password,omitempty,omitzero"`
+
+	// Protocol For `syslog`: `udp`, `tcp` or `tls`.
+	Protocol string `json:"protocol,omitempty,omitzero"`
+
+	// Server `HOST` or `HOST:PORT` of the syslog server, or of the server of all mails.
+	Server string `json:"server,omitempty,omitzero"`
+
+	// To The new recipient of `mail`.
+	To string `json:"to,omitempty,omitzero"`
+
+	// Unset The settings to remove: `groups`, `key`, `ca` or `username`.
+	Unset []string `json:"unset,omitempty,omitzero"`
+
+	// URL The webhook's URL.
+	URL string `json:"url,omitempty,omitzero"`
+
+	// Username The login at the mail server.
+	Username string `json:"username,omitempty,omitzero"`
+}
+
 // Destinations The destinations of all nodes.
 type Destinations struct {
 	Items        []Destination    `json:"items"`
@@ -911,6 +962,17 @@ type Destinations struct {
 
 	// Problems The sections that are off, and what else the list lacks.
 	Problems []string `json:"problems,omitempty,omitzero"`
+}
+
+// DiscardedQueue The alerts that were queued for a removed destination, on all nodes.
+type DiscardedQueue struct {
+	Alerts int `json:"alerts"`
+
+	// MissingNodes The nodes whose queues aren't counted.
+	MissingNodes []DestinationGap `json:"missing_nodes,omitempty,omitzero"`
+
+	// Partial The count has stopped early, so there may have been more.
+	Partial bool `json:"partial,omitempty,omitzero"`
 }
 
 // Envelope The members that all JSON answers with status 200 have. An answer that changes a file's text or a silence can also have `history`, the number of its entry in `testudo config history`.
@@ -3369,7 +3431,7 @@ type DecodersAnswer struct {
 
 // DestinationChangeAnswer defines model for DestinationChangeAnswer.
 type DestinationChangeAnswer struct {
-	// Data The result of adding or removing a destination.
+	// Data The result of adding, editing or removing a destination.
 	Data DestinationChange `json:"data"`
 
 	// Error 0 if nothing failed, 1 if all items failed, 2 if some did.
@@ -6073,6 +6135,8 @@ type RemoveDestinationParams struct {
 	WaitForComplete bool `query:"wait_for_complete"`
 	// Required. The destination's name or id.
 	Name string `query:"name"`
+	// Remove the destination even if that discards queued alerts.
+	DiscardQueue bool `query:"discard_queue"`
 }
 
 // ListDestinationsParams holds the query of [Client.ListDestinations].
@@ -6083,6 +6147,12 @@ type ListDestinationsParams struct {
 
 // AddDestinationParams holds the query of [Client.AddDestination].
 type AddDestinationParams struct {
+	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
+	WaitForComplete bool `query:"wait_for_complete"`
+}
+
+// EditDestinationParams holds the query of [Client.EditDestination].
+type EditDestinationParams struct {
 	// Wait for the result however long it takes, instead of failing with error 3021 after the request timeout.
 	WaitForComplete bool `query:"wait_for_complete"`
 }
@@ -9076,7 +9146,7 @@ func (c *Client) ListParentDecoders(ctx context.Context, params *ListParentDecod
 
 // RemoveDestination calls DELETE /destinations: remove a destination.
 //
-// Removes a destination from the master's `ossec.conf`, with the secrets that `addDestination` has stored. Alerts that wait for it aren't sent. The user needs the permission for all nodes.
+// Removes a destination from the master's `ossec.conf`, with the secrets that `addDestination` has stored. If alerts are queued for it, or a node doesn't respond, the request fails with error 2177 and the number of alerts, unless it has `discard_queue`. The user needs the permission for all nodes.
 func (c *Client) RemoveDestination(ctx context.Context, params *RemoveDestinationParams) (*DestinationChangeAnswer, error) {
 	return call[DestinationChangeAnswer](ctx, c, request{method: "DELETE", path: "/destinations", params: params})
 }
@@ -9093,6 +9163,13 @@ func (c *Client) ListDestinations(ctx context.Context, params *ListDestinationsP
 // Writes a section into the master's `ossec.conf`, and its secrets into files. Adding what is there already succeeds and changes nothing. A destination of that name with other settings is refused. The user needs the permission for all nodes.
 func (c *Client) AddDestination(ctx context.Context, params *AddDestinationParams, body NewDestination) (*DestinationChangeAnswer, error) {
 	return call[DestinationChangeAnswer](ctx, c, request{method: "POST", path: "/destinations", params: params, contentType: "application/json", body: body})
+}
+
+// EditDestination calls PUT /destinations: edit a destination.
+//
+// Changes the given settings of a destination in the master's `ossec.conf`. The destination keeps its queue on every node. A stored key is never sent to another URL, so give it again with a new URL. The user needs the permission for all nodes.
+func (c *Client) EditDestination(ctx context.Context, params *EditDestinationParams, body DestinationUpdate) (*DestinationChangeAnswer, error) {
+	return call[DestinationChangeAnswer](ctx, c, request{method: "PUT", path: "/destinations", params: params, contentType: "application/json", body: body})
 }
 
 // TestDestination calls POST /destinations/test: send a sample alert to a destination.

@@ -14,6 +14,7 @@ import (
 // excused maps operations to the error that they may return even for a valid request.
 var excused = map[string]errcode.Code{
 	"changeOwnPassword": errcode.PasswordLength,
+	"editDestination":   errcode.UnknownDestination,
 	"testDestination":   errcode.UnknownDestination,
 	"removeAPIToken":    errcode.UnknownAPIToken,
 	"removeDestination": errcode.UnknownDestination,

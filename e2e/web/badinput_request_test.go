@@ -187,6 +187,7 @@ var exampleBodies = map[string]string{
 	"addBlock":             `{"ip":"203.0.113.9","agents":["001"],"duration":"1h","reason":"TEXT"}`,
 	"addAPIToken":          `{"name":"NEW","roles":["readonly"],"until":"1d"}`,
 	"addDestination":       `{"type":"webhook","name":"NEW","url":"http://127.0.0.1:0/","level":16}`,
+	"editDestination":      `{"name":"spare","level":16}`,
 	"testDestination":      `{"name":"spare"}`,
 	"updateSettings":       `{"changes":[{"key":"history.entries","values":["300"]}]}`,
 	"acceptKind":           `{"reason":"TEXT"}`,

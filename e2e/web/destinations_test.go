@@ -34,6 +34,9 @@ func startHooks(t *testing.T) (address string, posts *check.Log) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // a broken request has no expected text
 		fmt.Fprintf(posts, "%s %s\n", r.URL.Path, body)
+		if r.URL.Path == "/revoked" {
+			http.NotFound(w, r)
+		}
 		if r.URL.Path == "/internal" {
 			http.Error(w, "payroll", http.StatusForbidden)
 		}
@@ -104,7 +107,24 @@ func TestDestinations(t *testing.T) {
 		t.Error("a test has run a program")
 	}
 	testDestinationRights(t, api, admin, worker)
-	testGroupsAndNoise(t, c, worker, admin, posts)
+	web := testGroupsAndNoise(t, c, worker, admin, posts)
+
+	// A worker's queue outlasts a new URL, and keeps the destination from being removed.
+	add(url.Values{"type": {"slack"}, "name": {"oncall"}, "url": {chat + "/revoked"}, "groups": {"web"}})
+	c.Wait("all nodes have the chat", func() bool {
+		d := destinationNamed(api, "oncall")
+		return len(d.Nodes) == 3 && len(d.Notes()) == 0
+	})
+	web.raise("high", "Ran mysqldump --password=sesame", "203.0.113.7")
+	c.Wait("the worker tries the revoked URL", func() bool { return posts.Count("/revoked") > 0 })
+	oncall := url.Values{"name": {"oncall"}}
+	expectView(t, admin.post(form, destinationsView+"/remove", oncall), 200, "would discard 1 queued alert", "Remove and discard the queue")
+	oncall.Set("url", chat+"/renewed")
+	expectView(t, admin.post(form, destinationsView+"/edit", oncall), 200, "It keeps its queue")
+	c.Wait("the queued alert arrives", func() bool { return posts.Count("/renewed") > 0 })
+	if posts.Count("sesame") > 0 || !strings.Contains(worker.Read(layout.AlertsJSON), "sesame") {
+		t.Errorf("only the file may have the password: %s", posts)
+	}
 
 	old.Stop()
 	c.WaitMaster(c.Others(old)...)
@@ -115,7 +135,10 @@ func TestDestinations(t *testing.T) {
 	}
 	admin = visit(t, worker, apitest.Admin, apitest.AdminPassword)
 	form = admin.get(destinationsView)
-	expectView(t, admin.post(form, destinationsView+"/remove", url.Values{"name": {"integration ops"}}), 200, "Removed the destination ops")
+	removal := url.Values{"name": {"integration ops"}}
+	expectView(t, admin.post(form, destinationsView+"/remove", removal), 200, "any alerts queued on node "+old.Name)
+	removal.Set("discard_queue", "true")
+	expectView(t, admin.post(form, destinationsView+"/remove", removal), 200, "Removed the destination ops. Discarded")
 	ops.Set("url", chat+"/other")
 	add(ops)
 	if d := destinationNamed(api, "ops"); d.Name == "" || !d.Tested.IsZero() {
@@ -134,7 +157,7 @@ func testDestinationRights(t *testing.T, api *apitest.Client, admin *siteUser, n
 	reader := visit(t, n, "reader", sitePassword)
 	list := reader.get(destinationsView)
 	expectView(t, list, 200, "ops@example.com", "!Send a test", "!Add a destination")
-	for _, form := range []string{"/new", "/test", "/remove"} {
+	for _, form := range []string{"/new", "/edit", "/test", "/remove"} {
 		expectView(t, reader.post(list, destinationsView+form, url.Values{"type": {"syslog"}, "server": {"127.0.0.1"}, "name": {"ops"}}), 403)
 		expectView(t, admin.post(view{}, destinationsView+form, url.Values{"type": {"syslog"}, "server": {"127.0.0.1"}, "name": {"ops"}}), 403)
 	}
@@ -142,6 +165,7 @@ func testDestinationRights(t *testing.T, api *apitest.Client, admin *siteUser, n
 	client.Login("reader", sitePassword)
 	for _, r := range [][3]string{
 		{http.MethodPost, "/destinations", `{"type":"syslog","server":"127.0.0.1"}`},
+		{http.MethodPut, "/destinations", `{"name":"ops","level":1}`},
 		{http.MethodPost, "/destinations/test", `{"name":"ops"}`},
 		{http.MethodDelete, "/destinations?name=ops", ""},
 	} {
@@ -152,7 +176,8 @@ func testDestinationRights(t *testing.T, api *apitest.Client, admin *siteUser, n
 }
 
 // testGroupsAndNoise lets two agents report to a worker, of which only web-01 is in the chat's group.
-func testGroupsAndNoise(t *testing.T, c e2e.Election, n *apitest.Node, admin *siteUser, posts *check.Log) {
+// It returns that agent.
+func testGroupsAndNoise(t *testing.T, c e2e.Election, n *apitest.Node, admin *siteUser, posts *check.Log) sender {
 	web, db := connectSender(t, 1, n.AgentAddress), connectSender(t, 2, n.AgentAddress)
 	db.raise("high", "Break-in at the database", "203.0.113.7")
 	c.WaitContent(layout.AlertsJSON, "Break-in at the database", true, n)
@@ -170,4 +195,5 @@ func testGroupsAndNoise(t *testing.T, c e2e.Election, n *apitest.Node, admin *si
 	_, link, _ := strings.Cut(text[strings.LastIndex(text, `"title_link"`):], "/page/")
 	link, _, _ = strings.Cut(link, `"`)
 	expectView(t, admin.get("/page/"+link), 200, "Break-in at the shop")
+	return web
 }

@@ -76,6 +76,7 @@ var changes = map[string]change{
 	"destinations add mail":      routine("Add destination"),
 	"destinations add webhook":   routine("Add destination"),
 	"destinations add syslog":    routine("Add destination"),
+	"destinations edit":          routine("Edit destination"),
 	"destinations remove":        routine("Remove destination"),
 	"destinations test":          routine("Test destination"),
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"time"
 
 	"testudo/internal/analysis/notify/forward"
 	"testudo/internal/api/functions"
@@ -28,17 +29,26 @@ func (s *roleRunner) ownDestinations() destinationapi.Node {
 	return destinationapi.Node{Settings: s.current, Pool: s.deliveries, Build: build}
 }
 
-// masterDestinations builds the API's functions that add, list, test and remove destinations.
+// masterDestinations builds the API's functions that add, edit, list, test and remove destinations.
 func (s *roleRunner) masterDestinations(_ context.Context, r *role) (rolePart, error) {
 	m := r.master
 	m.destinations = destinationapi.New(destinationapi.Config{
 		Node: s.ownDestinations(), Changes: m.changes, Cluster: m.cluster, Store: r.tables.Store(destinationapi.Table),
 	})
-	return rolePart{functions: []functions.Part{m.destinations}}, nil
+	return rolePart{functions: []functions.Part{m.destinations}, tasks: s.watchDestinationGroups(r, 0)}, nil
 }
 
 // workerDestinations builds the answers to the master, and functions that only say that they need it.
-func (s *roleRunner) workerDestinations(context.Context, *role) (rolePart, error) {
+func (s *roleRunner) workerDestinations(_ context.Context, r *role) (rolePart, error) {
 	needsMaster := destinationapi.New(destinationapi.Config{Changes: settingsapi.New(settingsapi.Config{})})
-	return rolePart{exchanges: []member.Exchange{s.ownDestinations()}, functions: []functions.Part{needsMaster}}, nil
+	return rolePart{
+		exchanges: []member.Exchange{s.ownDestinations()},
+		functions: []functions.Part{needsMaster},
+		tasks:     s.watchDestinationGroups(r, destinationapi.WorkerPatience),
+	}, nil
+}
+
+func (s *roleRunner) watchDestinationGroups(r *role, patience time.Duration) []task {
+	run := func(ctx context.Context) error { return s.ownDestinations().WatchGroups(ctx, r.health, patience) }
+	return []task{{"groups of destinations", run}}
 }

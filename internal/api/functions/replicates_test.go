@@ -15,8 +15,9 @@ func TestTable_WritersWaitForTheLedger(t *testing.T) {
 		"testudo.fleet.accept": true, "testudo.fleet.revoke": true,
 		"testudo.blocks.add_block": false,                                       // it commits to the ledger itself
 		"testudo.tokens.add_token": false, "testudo.tokens.remove_token": false, // likewise
-		"testudo.settings.update_settings":     false, // likewise, as do the next two
-		"testudo.destinations.add_destination": false, "testudo.destinations.remove_destination": false,
+		"testudo.settings.update_settings":      false, // likewise, as do the next three
+		"testudo.destinations.edit_destination": false,
+		"testudo.destinations.add_destination":  false, "testudo.destinations.remove_destination": false,
 		"testudo.coverage.accept": true, "testudo.coverage.revoke": true,
 	}
 	for _, f := range fullRegistry(t).Functions() {

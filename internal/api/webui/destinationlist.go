@@ -20,9 +20,10 @@ type destinationsPage struct {
 	// The result of the form that has led here.
 	Lines   []string
 	IsDone  bool   // the change is in force on all nodes
-	Added   string // the name of the new destination
+	Added   string // the name of the new or edited destination
 	Test    *destinationapi.TestReport
 	Refusal string
+	Confirm string // the ID of the destination whose removal needs confirmation; Refusal says why
 }
 
 // StateOf returns a destination's state on all nodes, with the tone of the worst.
@@ -108,15 +109,42 @@ func (h *Handler) testDestination(r *request) (content, error) {
 	return h.showDestinations(r, p)
 }
 
-// removeDestination removes a destination, and shows the list with the result.
+// editDestination changes a destination, and shows the list with the result.
+func (h *Handler) editDestination(r *request) (content, error) {
+	if err := requireDestinationRight(r); err != nil {
+		return content{}, err
+	}
+	var answer struct{ Data destinationapi.Change }
+	update := destinationapi.Update{Name: r.PostForm.Get("name"), Options: postedOptions(r.PostForm)}
+	err := h.do(r, http.MethodPut, "/destinations", must(json.Marshal(update)), &answer)
+	if err == nil {
+		done := &answer.Data
+		return h.showDestinations(r, &destinationsPage{Lines: done.EditedLines(), IsDone: isEverywhere(&done.Outcome), Added: done.Name})
+	}
+	var form destinationForm
+	if !form.refuse(err, nil) {
+		return content{}, err
+	}
+	return h.showDestinations(r, &destinationsPage{Refusal: "Nothing was saved. " + form.Refusal})
+}
+
+// removeDestination removes a destination, and shows the list with the result. If that would discard
+// alerts, it asks for confirmation first.
 func (h *Handler) removeDestination(r *request) (content, error) {
 	if err := requireDestinationRight(r); err != nil {
 		return content{}, err
 	}
 	var answer struct{ Data destinationapi.Change }
-	err := h.do(r, http.MethodDelete, "/destinations?"+url.Values{"name": {r.PostForm.Get("name")}}.Encode(), nil, &answer)
+	query := url.Values{"name": {r.PostForm.Get("name")}}
+	if r.PostForm.Get("discard_queue") == "true" {
+		query.Set("discard_queue", "true")
+	}
+	err := h.do(r, http.MethodDelete, "/destinations?"+query.Encode(), nil, &answer)
 	if err == nil {
 		return h.showDestinations(r, &destinationsPage{Lines: answer.Data.RemovedLines(), IsDone: isEverywhere(&answer.Data.Outcome)})
+	}
+	if refusal, _ := errcode.As(err); refusal != nil && refusal.Code == errcode.DestinationHasQueue {
+		return h.showDestinations(r, &destinationsPage{Refusal: refusal.Message(), Confirm: query.Get("name")})
 	}
 	if refusal := destinationRefusal(err); refusal != "" {
 		return h.showDestinations(r, &destinationsPage{Refusal: refusal})

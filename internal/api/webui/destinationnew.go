@@ -69,20 +69,26 @@ func (h *Handler) newDestination(r *request) (content, error) {
 
 // spec returns what a posted form asks for.
 func (f *destinationForm) spec(posted url.Values) destinationapi.Spec {
+	s := destinationapi.Spec{Type: f.Type.Name, Name: strings.TrimSpace(posted.Get("name")), Options: postedOptions(posted)}
+	if f.Type.Has("noise") && posted.Get("noise") == "" {
+		s.Noise = config.NoiseSend
+	}
+	return s
+}
+
+// postedOptions returns the settings in a form that adds or edits a destination.
+func postedOptions(posted url.Values) destinationapi.Options {
 	text := func(name string) string { return strings.TrimSpace(posted.Get(name)) }
-	s := destinationapi.Spec{
-		Type: f.Type.Name, Name: text("name"), URL: text("url"), Key: text("key"), CA: text("ca"), Groups: posted["groups"],
+	o := destinationapi.Options{
+		URL: text("url"), Key: text("key"), CA: text("ca"), Groups: posted["groups"],
 		To: text("to"), From: text("from"), Server: text("server"), Username: text("username"), Password: posted.Get("password"),
 		Protocol: text("protocol"), Format: text("format"),
 	}
-	if f.Type.Has("noise") && text("noise") == "" {
-		s.Noise = config.NoiseSend
+	o.Level, _ = strconv.Atoi(text("level")) // checked below
+	if text("level") != "" && o.Level == 0 {
+		o.Level = -1 // so that the master refuses it, instead of taking the default
 	}
-	s.Level, _ = strconv.Atoi(text("level")) // checked below
-	if text("level") != "" && s.Level == 0 {
-		s.Level = -1 // so that the master refuses it, instead of taking the default
-	}
-	return s
+	return o
 }
 
 // refuse keeps the user's input, and says what is wrong. It reports false if the user can't mend err.

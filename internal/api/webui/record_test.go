@@ -37,6 +37,7 @@ var formOperations = map[string]string{
 	"POST /page/coverage/accept":              "acceptKind",
 	"POST /page/coverage/revoke":              "revokeKind",
 	"POST /page/settings/destinations/new":    "addDestination",
+	"POST /page/settings/destinations/edit":   "editDestination",
 	"POST /page/settings/destinations/test":   "testDestination",
 	"POST /page/settings/destinations/remove": "removeDestination",
 	"POST /page/settings/tokens/remove":       "removeAPIToken",

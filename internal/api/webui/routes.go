@@ -89,12 +89,6 @@ func (h *Handler) views() []view {
 		{pattern: "POST /page/checklist/dismiss", section: "Settings", serve: h.dismissItem},
 		{pattern: "POST /page/checklist/restore", section: "Settings", serve: h.restoreItem},
 
-		{pattern: "GET /page/settings/destinations", section: "Settings", serve: h.destinations},
-		{pattern: "GET /page/settings/destinations/new", section: "Settings", serve: h.newDestination},
-		{pattern: "POST /page/settings/destinations/new", section: "Settings", maxForm: maxDestinationForm, serve: h.newDestination},
-		{pattern: "POST /page/settings/destinations/test", section: "Settings", serve: h.testDestination},
-		{pattern: "POST /page/settings/destinations/remove", section: "Settings", serve: h.removeDestination},
-
 		{pattern: "GET /page/help/{$}", section: "Help", withoutMaster: true, serve: h.helpContents},
 		{pattern: "GET /page/help/{file...}", section: "Help", withoutMaster: true, serve: h.help},
 
@@ -102,7 +96,7 @@ func (h *Handler) views() []view {
 	}...)
 }
 
-// adminViews returns the routes about users, roles and senders, and those that remove and upgrade agents.
+// adminViews returns the routes about users, roles, destinations and senders, and those that remove and upgrade agents.
 func (h *Handler) adminViews() []view {
 	return []view{
 		{pattern: "GET /page/password", serve: h.ownPassword},
@@ -111,6 +105,12 @@ func (h *Handler) adminViews() []view {
 		{pattern: "POST /page/agents/remove", section: "Agents", serve: h.removeAgents},
 		{pattern: "GET /page/agents/upgrades", section: "Agents", serve: h.upgrades},
 		{pattern: "POST /page/agents/upgrades", section: "Agents", serve: h.upgrades},
+		{pattern: "GET /page/settings/destinations", section: "Settings", serve: h.destinations},
+		{pattern: "GET /page/settings/destinations/new", section: "Settings", serve: h.newDestination},
+		{pattern: "POST /page/settings/destinations/new", section: "Settings", maxForm: maxDestinationForm, serve: h.newDestination},
+		{pattern: "POST /page/settings/destinations/edit", section: "Settings", serve: h.editDestination},
+		{pattern: "POST /page/settings/destinations/test", section: "Settings", serve: h.testDestination},
+		{pattern: "POST /page/settings/destinations/remove", section: "Settings", serve: h.removeDestination},
 		{pattern: "GET /page/settings/users", section: "Settings", serve: h.users},
 		{pattern: "GET /page/settings/users/new", section: "Settings", serve: h.newUser},
 		{pattern: "POST /page/settings/users/new", section: "Settings", serve: h.newUser},

@@ -27,8 +27,28 @@ type addCmd struct {
 // addFlags are the flags of all types.
 type addFlags struct {
 	command.ClusterFlags
-	Level  *int     `placeholder:"LEVEL" help:"Send the alerts from this level on. Default: 10; for pagerduty 12; for syslog all."`
+	filterFlags
+}
+
+// filterFlags select a destination's alerts.
+type filterFlags struct {
+	Level  *int     `placeholder:"LEVEL" help:"Send the alerts from this level on. Default for a new destination: 10; for pagerduty 12; for syslog all."`
 	Groups []string `placeholder:"GROUP" help:"Send only the alerts of agents in these groups, and none of devices, senders or the cluster."`
+}
+
+// fill copies the flags to o.
+func (f *filterFlags) fill(o *destinationapi.Options) error {
+	if f.Level != nil {
+		o.Level = *f.Level
+	}
+	if f.Level != nil && o.Level < 1 {
+		return command.UsageError{Text: "--level must be from 1 to 16"}
+	}
+	if f.Groups != nil && len(f.Groups) == 0 { // as from an unset variable of a script
+		return command.UsageError{Text: "--groups is empty; name a group, or leave the flag out"}
+	}
+	o.Groups = f.Groups
+	return nil
 }
 
 // Help returns the extra paragraph shown by --help and in the man page.
@@ -46,7 +66,7 @@ type secret struct {
 }
 
 // readSecrets fills the values. A needed one without a file comes from standard input.
-func (f *addFlags) readSecrets(e *command.Env, secrets []secret) error {
+func readSecrets(e *command.Env, f *command.ClusterFlags, secrets ...secret) error {
 	isInputTaken := f.PasswordFile == standardInput || f.TokenFile == standardInput
 	for _, s := range secrets {
 		if s.file == "" && !s.isNeeded {
@@ -79,17 +99,10 @@ func (f *addFlags) readSecrets(e *command.Env, secrets []secret) error {
 
 // add completes spec from the flags, and adds it.
 func (f *addFlags) add(e *command.Env, spec *destinationapi.Spec, secrets ...secret) error {
-	if f.Level != nil {
-		spec.Level = *f.Level
+	if err := f.fill(&spec.Options); err != nil {
+		return err
 	}
-	if f.Level != nil && spec.Level < 1 {
-		return command.UsageError{Text: "--level must be from 1 to 16"}
-	}
-	if f.Groups != nil && len(f.Groups) == 0 { // as from an unset variable of a script
-		return command.UsageError{Text: "--groups is empty; leave it out to send the alerts of all agents"}
-	}
-	spec.Groups = f.Groups
-	if err := f.readSecrets(e, secrets); err != nil {
+	if err := readSecrets(e, &f.ClusterFlags, secrets...); err != nil {
 		return err
 	}
 	node, err := f.Target(e, f.HomeFlag)
@@ -143,8 +156,10 @@ type hookFlags struct {
 // addHook adds an integration. keyFile may be "".
 func (f *hookFlags) addHook(e *command.Env, spec *destinationapi.Spec, keyFile string) (err error) {
 	needsKey := spec.Type == config.TypePagerDuty
-	if f.URLFile == "" && !needsKey && hasPath(f.URL) { // the login would go to the webhook's server
-		return command.UsageError{Text: "--url is the address of a node's API; give the destination's URL with --url-file, or type it"}
+	if !needsKey {
+		if err := checkNodeURL(f.URL, f.URLFile); err != nil {
+			return err
+		}
 	}
 	spec.Name = f.Name
 	if spec.CA, err = f.readCA(e); err != nil {
@@ -156,9 +171,14 @@ func (f *hookFlags) addHook(e *command.Env, spec *destinationapi.Spec, keyFile s
 	)
 }
 
-func hasPath(address string) bool {
+// checkNodeURL refuses a --url that seems to be the destination's, because the login would go to its server.
+func checkNodeURL(address, urlFile string) error {
 	u, err := url.Parse(address)
-	return err == nil && (len(u.Path) > len("/") || u.RawQuery != "")
+	hasPath := err == nil && (len(u.Path) > len("/") || u.RawQuery != "")
+	if hasPath && urlFile == "" {
+		return command.UsageError{Text: "--url is the address of a node's API; give the destination's URL with --url-file, where - lets you type it"}
+	}
+	return nil
 }
 
 type chatFlags struct {

@@ -16,6 +16,7 @@ import (
 type Destinations struct {
 	List   listCmd   `cmd:"" default:"withargs" help:"List the destinations, their filters and their states."`
 	Add    addCmd    `cmd:"" help:"Send alerts to a chat, pager, mailbox, webhook or syslog server."`
+	Edit   editCmd   `cmd:"" help:"Change a destination's URL, key, level or recipient. It keeps its queue."`
 	Test   testCmd   `cmd:"" help:"Send a sample alert from each node. A pager rings."`
 	Remove removeCmd `cmd:"" help:"Remove a destination, and its stored secrets."`
 }
@@ -113,7 +114,10 @@ func (c *testCmd) Run(e *command.Env) error {
 	return e.EndWithGaps(e.Report(c.JSON, report, text.String(), report.OK), report.Missing)
 }
 
-type removeCmd struct{ nameFlags }
+type removeCmd struct {
+	nameFlags
+	DiscardQueue bool `help:"Remove it even if alerts are queued for it, or a node doesn't respond."`
+}
 
 // Run removes the destination.
 func (c *removeCmd) Run(e *command.Env) error {
@@ -121,7 +125,7 @@ func (c *removeCmd) Run(e *command.Env) error {
 	if err != nil {
 		return err
 	}
-	done, err := destinationadmin.Remove(e.Ctx, node, c.name())
+	done, err := destinationadmin.Remove(e.Ctx, node, destinationapi.Removal{Name: c.name(), DiscardQueue: c.DiscardQueue})
 	if err != nil {
 		return err
 	}

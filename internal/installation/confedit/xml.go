@@ -94,11 +94,7 @@ func (d *Draft) AddSectionWith(name string, attributes []ossecxml.Attr, options 
 	if err != nil {
 		return err
 	}
-	tag := []string{name}
-	for _, a := range attributes {
-		tag = append(tag, fmt.Sprintf("%s=%q", a.Name, a.Value))
-	}
-	lines := []string{"<" + strings.Join(tag, " ") + ">"}
+	lines := []string{startTag(name, attributes)}
 	for _, o := range options {
 		text, err := escape(o.Value)
 		if err != nil {
@@ -108,6 +104,29 @@ func (d *Draft) AddSectionWith(name string, attributes []ossecxml.Attr, options 
 	}
 	lines = append(lines, "</"+name+">")
 	return d.appendTo(c, c.roots[len(c.roots)-1], lines)
+}
+
+func startTag(name string, attributes []ossecxml.Attr) string {
+	tag := []string{name}
+	for _, a := range attributes {
+		tag = append(tag, fmt.Sprintf("%s=%q", a.Name, a.Value))
+	}
+	return "<" + strings.Join(tag, " ") + ">"
+}
+
+// SetAttribute gives a section an attribute. The values of all its attributes must be plain words.
+func (d *Draft) SetAttribute(section *ossecxml.Element, name, value string) error {
+	d.Touch(section.Name)
+	c, section, err := d.findSection(section)
+	if err != nil {
+		return err
+	}
+	start, _, isOpen := c.inner(section)
+	if !isOpen {
+		return fmt.Errorf("can't edit %s: the section <%s> of line %d is empty", config.ConfPath, section.Name, section.Line)
+	}
+	attributes := slices.DeleteFunc(slices.Clone(section.Attrs), func(a ossecxml.Attr) bool { return a.Name == name })
+	return d.replace(c, section.Start, start, startTag(section.Name, append(attributes, ossecxml.Attr{Name: name, Value: value})))
 }
 
 // RemoveSection deletes a section. The comments inside it stay.

@@ -153,6 +153,7 @@ const (
 	// Destinations of alerts; Wazuh doesn't have these codes.
 	UnknownDestination   Code = 2175
 	AmbiguousDestination Code = 2176
+	DestinationHasQueue  Code = 2177
 
 	// Blocking and trusting addresses; Wazuh doesn't have these codes.
 	BlockRefused    Code = 2180 // an active response would block a protected address

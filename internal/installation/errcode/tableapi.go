@@ -173,6 +173,10 @@ var apiCodes = map[Code]definition{
 	InvalidCoverage:      {ClassBadRequest, "The request about coverage is invalid", "Correct the argument that the message names."},
 	UnknownDestination:   {ClassNotFound, "There is no such destination", "'testudo destinations list' shows them."},
 	AmbiguousDestination: {ClassBadRequest, "The name fits several destinations", "Give one of these names."},
+	DestinationHasQueue: {
+		ClassBadRequest, "The destination's queue may not be empty",
+		"To keep the queue, edit the destination instead. To discard it, add --discard-queue, or discard_queue=true in the API.",
+	},
 
 	NotAccepted: {ClassBadRequest, "This kind of events isn't accepted for the group", "'testudo coverage accepted' lists the acceptances."},
 	NoScanner: {

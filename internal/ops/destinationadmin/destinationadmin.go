@@ -1,5 +1,5 @@
-// Package destinationadmin adds, lists, tests and removes destinations of alerts for commands. It asks the
-// master, and uses the files of a stopped node.
+// Package destinationadmin adds, edits, lists, tests and removes destinations of alerts for commands. It
+// asks the master, and uses the files of a stopped node.
 package destinationadmin
 
 import (
@@ -17,34 +17,38 @@ import (
 
 // Add adds a destination, unless it is there already.
 func Add(ctx context.Context, node ctl.Target, spec destinationapi.Spec) (*destinationapi.Change, error) {
-	text, err := json.Marshal(spec) //nolint:gosec // the master needs the password
-	if err != nil {
-		return nil, err
-	}
-	var args ctl.Args
-	if err := json.Unmarshal(text, &args); err != nil {
-		return nil, err
-	}
-	return change(ctx, node, "addDestination", args, func(d *confedit.Draft) (string, error) { return destinationapi.Add(d, spec) })
+	return change(ctx, node, "addDestination", spec, func(d *confedit.Draft) (string, error) { return destinationapi.Add(d, spec) })
+}
+
+// Edit changes a destination, which keeps its queue.
+func Edit(ctx context.Context, node ctl.Target, u destinationapi.Update) (*destinationapi.Change, error) {
+	return change(ctx, node, "editDestination", u, func(d *confedit.Draft) (string, error) { return destinationapi.Edit(d, u) })
 }
 
 // Remove removes a destination.
-func Remove(ctx context.Context, node ctl.Target, name string) (*destinationapi.Change, error) {
-	edit := func(d *confedit.Draft) (string, error) { return destinationapi.Remove(d, name) }
-	return change(ctx, node, "removeDestination", ctl.Args{"name": name}, edit)
+func Remove(ctx context.Context, node ctl.Target, r destinationapi.Removal) (*destinationapi.Change, error) {
+	var queues *destinationapi.Queues
+	done, err := change(ctx, node, "removeDestination", r, func(d *confedit.Draft) (string, error) {
+		queues = queuesInFiles(ctx, node.Where, r.Name)
+		return r.Apply(d, queues)
+	})
+	if err == nil && queues != nil {
+		done.Discarded = queues
+	}
+	return done, err
 }
 
-// change calls an operation of the master, or makes the same edit in the node's own files.
+// change calls an operation of the master with the members of request as its arguments, or makes the same
+// edit in the node's own files.
 func change(
-	ctx context.Context, node ctl.Target, operation string, args ctl.Args, edit func(*confedit.Draft) (name string, _ error),
+	ctx context.Context, node ctl.Target, operation string, request any, edit func(*confedit.Draft) (name string, _ error),
 ) (*destinationapi.Change, error) {
 	usesFiles, err := settingsadmin.UsesFiles(ctx, node)
 	if err != nil {
 		return nil, err
 	}
 	if !usesFiles {
-		done, err := ctl.Data[destinationapi.Change](node.Call(ctx, operation, args))
-		return done, node.Advise(err)
+		return call(ctx, node, operation, request)
 	}
 	var name string
 	outcome, err := settingsadmin.EditFiles(ctx, node, func(d *confedit.Draft) (err error) {
@@ -55,6 +59,19 @@ func change(
 		return nil, err
 	}
 	return &destinationapi.Change{Name: name, Outcome: *outcome}, nil
+}
+
+func call(ctx context.Context, node ctl.Target, operation string, request any) (*destinationapi.Change, error) {
+	text, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	var args ctl.Args
+	if err := json.Unmarshal(text, &args); err != nil {
+		return nil, err
+	}
+	done, err := ctl.Data[destinationapi.Change](node.Call(ctx, operation, args))
+	return done, node.Advise(err)
 }
 
 // List returns the destinations of all nodes, or those in the files of a stopped node.

@@ -3,7 +3,6 @@ package destinationapi
 import (
 	"cmp"
 	"net/url"
-	"strings"
 
 	"testudo/internal/analysis/notify/integration"
 	"testudo/internal/installation/confedit"
@@ -25,8 +24,6 @@ var (
 // addIntegration writes an <integration>. Its <type> keeps a program of the same name from running.
 func addIntegration(d *confedit.Draft, s Spec) (name string, err error) {
 	s.Name = cmp.Or(s.Name, s.Type)
-	s.URL = strings.TrimSpace(s.URL)
-	s.Key = strings.TrimSpace(s.Key)
 	if err := s.checkIntegration(); err != nil {
 		return "", err
 	}
@@ -42,7 +39,7 @@ func addIntegration(d *confedit.Draft, s Spec) (name string, err error) {
 		differs := ""
 		switch {
 		case present.Type != s.Type:
-			differs = "the type " + present.Type
+			return "", fieldError("name", "%s is a destination already, with the type %s; choose another name", s.Name, present.Type)
 		case !hasSecret(i.HookURL, i.HookURLFile, s.URL) || !hasSecret(i.APIKey, i.APIKeyFile, s.Key):
 			differs = "another URL or key"
 		case !hasCA(cmp.Or(i.Webhook, new(config.Webhook)).CAFile, s.CA):
@@ -76,16 +73,29 @@ func (s *Spec) checkIntegration() error {
 	if !integrationName.MatchString(s.Name) {
 		return fieldError("name", "must be up to 64 letters, digits, - and _, such as ops, not %.32q", s.Name)
 	}
-	lacksKey := s.Key == "" && s.Type == config.TypePagerDuty
-	if lacksKey || len(s.Key) > maxSecret || !oneWord.MatchString(s.Key) {
-		return fieldError("key", "must be one word of up to %d ASCII characters", maxSecret)
+	if s.Key == "" && s.Type == config.TypePagerDuty {
+		return fieldError("key", "is missing")
+	}
+	if err := checkKey(s.Key); err != nil {
+		return err
 	}
 	if s.URL == "" && s.Type == config.TypePagerDuty {
 		return nil
 	}
-	u, err := url.Parse(s.URL)
+	return checkURL(s.URL)
+}
+
+func checkKey(key string) error {
+	if len(key) > maxSecret || !oneWord.MatchString(key) {
+		return fieldError("key", "must be one word of up to %d ASCII characters", maxSecret)
+	}
+	return nil
+}
+
+func checkURL(text string) error {
+	u, err := url.Parse(text)
 	isWeb := err == nil && u.Hostname() != "" && (u.Scheme == "https" || u.Scheme == "http")
-	if !isWeb || len(s.URL) > maxSecret || !oneWord.MatchString(s.URL) {
+	if !isWeb || len(text) > maxSecret || !oneWord.MatchString(text) {
 		return fieldError("url", "must begin with https:// or http://, and have up to %d ASCII characters without blanks", maxSecret)
 	}
 	return nil

@@ -27,13 +27,11 @@ var loginKeys = []string{
 
 // addMail writes an <email_alerts>, and the server, the sender and the login that all mails share.
 func addMail(d *confedit.Draft, s Spec, defaultLevel int) (name string, _ error) {
-	for _, f := range []specField{{"to", s.To}, {"from", s.From}} {
-		if f.value != "" && !plainAddress.MatchString(f.value) {
-			return "", fieldError(f.name, "must be one address such as ops@example.com, not %.64q", f.value)
-		}
+	if err := s.checkAddresses(); err != nil {
+		return "", err
 	}
 	d.Touch(mailSection)
-	if err := setServer(d, &s); err != nil {
+	if err := setServer(d, &s.Options); err != nil {
 		return "", err
 	}
 	marked := mailLevel(d)
@@ -52,6 +50,15 @@ func addMail(d *confedit.Draft, s Spec, defaultLevel int) (name string, _ error)
 	style := []ossecxml.Attr{{Name: config.StyleAttribute, Value: config.StyleTestudo}}
 	options := append([]confedit.Option{{Name: "email_to", Value: s.To}}, s.filterOptions()...)
 	return s.To, d.AddSectionWith(mailSection, style, options...)
+}
+
+func (o *Options) checkAddresses() error {
+	for _, f := range []specField{{"to", o.To}, {"from", o.From}} {
+		if f.value != "" && !plainAddress.MatchString(f.value) {
+			return fieldError(f.name, "must be one address such as ops@example.com, not %.64q", f.value)
+		}
+	}
+	return nil
 }
 
 // valuesOf returns what the files set a key to, without Wazuh's placeholders.
@@ -87,7 +94,7 @@ func recipients(d *confedit.Draft) []string {
 
 // setServer writes the server, the sender and the login of s. What s leaves out stays, but a stored
 // login never follows to another server.
-func setServer(d *confedit.Draft, s *Spec) error {
+func setServer(d *confedit.Draft, s *Options) error {
 	present := valueOf(d, "mail.server")
 	isNew := s.Server != "" && s.Server != present
 	wakesProgram := !isNew && strings.HasPrefix(present, "/") && !isMailOn(d)
@@ -125,7 +132,7 @@ func setServer(d *confedit.Draft, s *Spec) error {
 }
 
 // leaveServer forgets the login at the present server, unless other mails need that server.
-func leaveServer(d *confedit.Draft, s *Spec, present string) error {
+func leaveServer(d *confedit.Draft, s *Options, present string) error {
 	users := slices.DeleteFunc(recipients(d), func(address string) bool { return address == s.To || !isMailOn(d) })
 	if len(d.Sections("reports")) > 0 {
 		users = append(users, "the daily reports")
@@ -137,6 +144,10 @@ func leaveServer(d *confedit.Draft, s *Spec, present string) error {
 		return fieldError("server", "all mails share one server, and %s serves %s; leave the server out, or first change the setting mail.server",
 			present, strings.Join(users, ", "))
 	}
+	return unsetLogin(d)
+}
+
+func unsetLogin(d *confedit.Draft) error {
 	for _, key := range loginKeys {
 		if err := d.Unset(key); err != nil {
 			return err

@@ -28,15 +28,11 @@ func addSyslog(d *confedit.Draft, s Spec) (name string, err error) {
 	name = net.JoinHostPort(out.Server, strconv.Itoa(out.Port)) + " " + out.Format
 	if present := withID(cfg, syslogout.NameOf(out)); present != nil {
 		was := &cfg.Notifications.Syslog[present.index]
-		caFile := ""
-		if len(was.TLS.CAFiles) > 0 {
-			caFile = was.TLS.CAFiles[0]
-		}
 		differs := ""
 		switch {
 		case was.Protocol != out.Protocol:
 			differs = "the protocol " + was.Protocol
-		case !hasCA(caFile, s.CA):
+		case !hasCA(caFileOf(was), s.CA):
 			differs = "another certificate authority"
 		}
 		return name, checkSame(present, &s, differs)
@@ -56,25 +52,32 @@ func addSyslog(d *confedit.Draft, s Spec) (name string, err error) {
 	return name, d.AddSection(syslogSection, append(options, s.filterOptions()...)...)
 }
 
-// syslogOutput returns the address, the protocol and the format of s.
-func (s *Spec) syslogOutput() (out *config.SyslogOutput, err error) {
-	out = &config.SyslogOutput{Server: s.Server}
-	if out.Protocol, err = choice("protocol", s.Protocol, SyslogProtocols...); err != nil {
+func caFileOf(out *config.SyslogOutput) string {
+	if len(out.TLS.CAFiles) == 0 {
+		return ""
+	}
+	return out.TLS.CAFiles[0]
+}
+
+// syslogOutput returns the address, the protocol and the format of o.
+func (o *Options) syslogOutput() (out *config.SyslogOutput, err error) {
+	out = &config.SyslogOutput{Server: o.Server}
+	if out.Protocol, err = choice("protocol", o.Protocol, SyslogProtocols...); err != nil {
 		return nil, err
 	}
-	if out.Format, err = choice("format", s.Format, SyslogFormats...); err != nil {
+	if out.Format, err = choice("format", o.Format, SyslogFormats...); err != nil {
 		return nil, err
 	}
-	if s.CA != "" && out.Protocol != "tls" {
+	if o.CA != "" && out.Protocol != "tls" {
 		return nil, fieldError("ca", "needs the protocol tls")
 	}
 	out.Port = config.DefaultSyslogPort(out.Protocol)
-	if host, port, err := net.SplitHostPort(s.Server); err == nil {
+	if host, port, err := net.SplitHostPort(o.Server); err == nil {
 		out.Server = host
 		out.Port, _ = strconv.Atoi(port) // checked below
 	}
 	if !config.IsHost(out.Server) || out.Port < 1 || out.Port > 65535 {
-		return nil, fieldError("server", "must be HOST or HOST:PORT, not %.64q", s.Server)
+		return nil, fieldError("server", "must be HOST or HOST:PORT, not %.64q", o.Server)
 	}
 	return out, nil
 }

@@ -16,12 +16,17 @@ import (
 
 // This file has what each node answers about its own destinations.
 
-// Feature is announced by nodes that have these functions and commands.
-const Feature = "destinations"
+const (
+	// Feature is announced by nodes that have these functions and commands.
+	Feature = "destinations"
+	// EditFeature is announced by nodes that can also edit a destination, and count its queue.
+	EditFeature = "destination-edits"
+)
 
 var (
-	listCommand = operator.Command[struct{}, []ownDestination]{Name: "t_dest_own"}
-	testCommand = operator.Command[testQuestion, ownTrial]{Name: "t_dest_try"}
+	listCommand  = operator.Command[struct{}, []ownDestination]{Name: "t_dest_own"}
+	testCommand  = operator.Command[testQuestion, ownTrial]{Name: "t_dest_try"}
+	queueCommand = operator.Command[queueQuestion, forward.Queue]{Name: "t_dest_len"}
 )
 
 const (
@@ -43,6 +48,8 @@ type Node struct {
 // Offer implements member.Exchange.
 func (n Node) Offer(_ *session.Session, mux *session.Mux) func(context.Context) {
 	mux.Offer(Feature)
+	mux.Offer(EditFeature)
+	fanout.HandleSlow(mux, queueCommand.Name, fanout.MaxRequest, operator.Handle(queueCommand, n.countQueue))
 	fanout.HandleSlow(mux, listCommand.Name, fanout.MaxRequest, operator.Handle(listCommand, n.list))
 	fanout.HandleSlow(mux, testCommand.Name, fanout.MaxRequest, operator.Handle(testCommand, n.test))
 	return nil

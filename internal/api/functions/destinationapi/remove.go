@@ -12,6 +12,21 @@ import (
 	"testudo/internal/installation/ossecxml"
 )
 
+// Removal asks for the removal of a destination.
+type Removal struct {
+	Name         string `json:"name" required:"true"`
+	DiscardQueue bool   `json:"discard_queue,omitempty"`
+}
+
+// Apply is Remove, but refuses to discard the destination's queues unless r confirms that.
+func (r Removal) Apply(d *confedit.Draft, queues *Queues) (removed string, _ error) {
+	removed, err := Remove(d, r.Name)
+	if err != nil || r.DiscardQueue {
+		return removed, err
+	}
+	return removed, queues.check(removed)
+}
+
 // Remove deletes a destination from d, with the secrets that Add has stored for it. It returns the
 // destination's name. A section that is off is found by its name, server or address.
 func Remove(d *confedit.Draft, name string) (removed string, _ error) {

@@ -35,6 +35,24 @@ func fileOption(d *confedit.Draft, option, owner, suffix, content string) confed
 	return confedit.Option{Name: option, Value: d.PutSecret(name, content+"\n")}
 }
 
+// replaceFile makes an option name a new file with a content, or removes the option if that is "". It
+// deletes the earlier file as removeWithFiles does.
+func replaceFile(d *confedit.Draft, section *ossecxml.Element, option, owner, suffix, content string) error {
+	var files []string
+	if content != "" {
+		files = []string{fileOption(d, option, owner, suffix, content).Value}
+	}
+	if err := d.SetOption(section, option, files...); err != nil {
+		return err
+	}
+	for _, file := range confedit.Values(section, option) {
+		if !isNamed(d, file) {
+			d.RemoveSecret(file)
+		}
+	}
+	return nil
+}
+
 // removeWithFiles removes a section, and the files of fileOption that no other setting names.
 func removeWithFiles(d *confedit.Draft, section *ossecxml.Element) error {
 	if err := d.RemoveSection(section); err != nil {

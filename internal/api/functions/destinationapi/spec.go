@@ -15,13 +15,18 @@ import (
 	"testudo/internal/installation/layout"
 )
 
-// Spec describes a new destination. It holds secrets, and never a path.
+// Spec describes a new destination.
 type Spec struct {
-	Type   string   `json:"type" required:"true"`
+	Type string `json:"type" required:"true"`
+	Name string `json:"name,omitempty"` // the default is Type
+	Options
+}
+
+// Options holds the settings of a destination. It has secrets, and never a path.
+type Options struct {
 	Level  int      `json:"level,omitempty"`  // 0 means the type's default
 	Groups []string `json:"groups,omitempty"` // of agents
 
-	Name  string `json:"name,omitempty"`  // the default is Type
 	URL   string `json:"url,omitempty"`   // a secret
 	Key   string `json:"key,omitempty"`   // a secret
 	Noise string `json:"noise,omitempty"` // config.NoiseFold, the default, or config.NoiseSend
@@ -39,6 +44,32 @@ type Spec struct {
 
 // specField is a field of a Spec, by its name in JSON.
 type specField struct{ name, value string }
+
+func (o *Options) textFields() []specField {
+	return []specField{
+		{"url", o.URL}, {"key", o.Key}, {"noise", o.Noise}, {"ca", o.CA}, {"to", o.To}, {"from", o.From},
+		{"server", o.Server}, {"username", o.Username}, {"password", o.Password}, {"protocol", o.Protocol}, {"format", o.Format},
+	}
+}
+
+// normalise checks the level and the groups, which must exist in home. It sorts the groups, and removes
+// what surrounds the URL, the key and the certificates.
+func (o *Options) normalise(home string) (err error) {
+	if o.Level < 0 || o.Level > maxLevel {
+		return fieldError("level", "must be from 1 to %d", maxLevel)
+	}
+	if len(o.Groups) > maxGroups {
+		return fieldError("groups", "there are more than %d", maxGroups)
+	}
+	o.Groups = slices.Compact(slices.Sorted(slices.Values(o.Groups)))
+	if absent := absentGroups(home, o.Groups); absent != nil {
+		return fieldError("groups", "there is no group of agents named %.64q", absent[0])
+	}
+	o.URL = strings.TrimSpace(o.URL)
+	o.Key = strings.TrimSpace(o.Key)
+	o.CA, err = parseCA(o.CA)
+	return err
+}
 
 // Type declares a type of destination that Add can write.
 type Type struct {
@@ -93,20 +124,13 @@ func Add(d *confedit.Draft, s Spec) (name string, _ error) {
 	if !cfg.Runs(t.service) {
 		return "", fmt.Errorf("this node leaves such destinations to %s; set %s to embedded first", t.service.Daemon(), t.service.Setting())
 	}
-	if len(s.Groups) > maxGroups {
-		return "", fieldError("groups", "there are more than %d", maxGroups)
-	}
-	s.Groups = slices.Compact(slices.Sorted(slices.Values(s.Groups)))
-	if absent := absentGroups(cfg.Home, s.Groups); absent != nil {
-		return "", fieldError("groups", "there is no group of agents named %.64q", absent[0])
+	if err := s.normalise(cfg.Home); err != nil {
+		return "", err
 	}
 	if s.Type == TypeMail {
 		return addMail(d, s, t.DefaultLevel)
 	}
 	s.Level = cmp.Or(s.Level, t.DefaultLevel)
-	if s.CA, err = parseCA(s.CA); err != nil {
-		return "", err
-	}
 	if s.Type == TypeSyslog {
 		return addSyslog(d, s)
 	}
@@ -119,13 +143,7 @@ func (s *Spec) checkFields() (*Type, error) {
 	if t == nil {
 		return nil, fieldError("type", "must be slack, teams, discord, pagerduty, mail, webhook or syslog, not %.32q", s.Type)
 	}
-	if s.Level < 0 || s.Level > maxLevel {
-		return nil, fieldError("level", "must be from 1 to %d", maxLevel)
-	}
-	for _, f := range []specField{
-		{"name", s.Name}, {"url", s.URL}, {"key", s.Key}, {"noise", s.Noise}, {"ca", s.CA}, {"to", s.To}, {"from", s.From},
-		{"server", s.Server}, {"username", s.Username}, {"password", s.Password}, {"protocol", s.Protocol}, {"format", s.Format},
-	} {
+	for _, f := range append([]specField{{"name", s.Name}}, s.textFields()...) {
 		if f.value == "" && slices.Contains(t.Needs, f.name) {
 			return nil, fieldError(f.name, "is missing")
 		}
@@ -191,7 +209,8 @@ func checkSame(present *Destination, s *Spec, differs string) error {
 	if differs == "" {
 		return nil
 	}
-	return fmt.Errorf("%s is a destination already, with %s; remove it first", present.Name, differs)
+	return fmt.Errorf("%s is a destination already, with %s; change it with 'testudo destinations edit', which keeps its queue",
+		present.Name, differs)
 }
 
 // withID returns the destination of cfg with an ID, or nil.

@@ -69,6 +69,7 @@ var changes = map[string]audit.Change{
 
 	"updateSettings":    routine("Change settings"),
 	"addDestination":    routine("Add destination"),
+	"editDestination":   routine("Edit destination"),
 	"removeDestination": routine("Remove destination"),
 	"testDestination":   routine("Test destination"),
 
