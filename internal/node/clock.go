@@ -12,7 +12,7 @@ func newClock(b *base) *service {
 	var err error
 	b.clock, err = trustedtime.Load(b.cfg.Home)
 	if err != nil {
-		log.Warn("Can't read the time of the last run, so the node trusts the present date.", "error", err)
+		log.Warn("Can't read the record of the clock, so the node takes the file's modification time for the end of its last run.", "error", err)
 	}
 	s := new(service)
 	s.run("trusted time", func(ctx context.Context) error { return b.clock.Run(ctx, b.home, log) })

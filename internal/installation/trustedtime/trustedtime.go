@@ -18,7 +18,9 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -75,8 +77,8 @@ type Clock struct {
 	stepped time.Duration // the sum of the steps that Run hasn't seen
 }
 
-// Load returns the Clock of the home dir. Without a usable file, the Clock trusts the present date.
-// The Clock is never nil; the error only says why the file is unusable.
+// Load returns the Clock of the home dir. Without a file, the Clock trusts the present date. The Clock is
+// never nil; the error only says why the file is unusable, and the last run then ended when the file was written.
 func Load(dir string) (*Clock, error) {
 	c := &Clock{started: time.Now(), read: time.Now()}
 	s, err := statefile.LoadFrom(dir, file)
@@ -84,10 +86,14 @@ func Load(dir string) (*Clock, error) {
 		return c, nil
 	}
 	if err != nil {
-		return c, err
+		info, statErr := os.Lstat(filepath.Join(dir, file.Name))
+		if statErr != nil {
+			return c, err
+		}
+		s.Wall = info.ModTime()
 	}
 	c.resume(s)
-	return c, nil
+	return c, err
 }
 
 // resume continues an earlier run. The time since its last save is a jump. The jump counts as a step if it goes

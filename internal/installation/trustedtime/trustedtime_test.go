@@ -123,4 +123,11 @@ func TestLoad_DamagedFile(t *testing.T) {
 	if c, err := Load(dir); err == nil || !c.HasPassed(time.Now().Add(-time.Second)) {
 		t.Errorf("got %v and %v", c.Earliest(), err)
 	}
+
+	// A clock that has jumped since the file was written isn't trusted.
+	written := time.Now().AddDate(-1, 0, 0)
+	check.Must(t, os.Chtimes(filepath.Join(dir, layout.TrustedTime), written, written))
+	if c, err := Load(dir); err == nil || c.HasPassed(written.Add(time.Hour)) {
+		t.Errorf("got %v and %v", c.Earliest(), err)
+	}
 }
