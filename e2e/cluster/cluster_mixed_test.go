@@ -28,11 +28,11 @@ func TestPreviousRelease_KeysAndGroups(t *testing.T) {
 		f.Workers()[0].SetProgram(current)
 		e2e.Start(t, f)
 		m, master := newMixed(t, f), f.Master()
-		for _, program := range []string{current, previous} {
+		for i, program := range []string{current, previous} {
 			master.SetProgram(program)
 			check.Must(t, master.Stop(e2e.Within(t, time.Minute)), master.Start(), master.WaitReady(e2e.Within(t, time.Minute)))
 			m.change()
-			checkMixedResponses(t, f, program == current)
+			checkMixedResponses(t, f, fmt.Sprint("192.0.2.", 50+i))
 		}
 	})
 	t.Run("elected master", func(t *testing.T) {
@@ -50,23 +50,19 @@ func TestPreviousRelease_KeysAndGroups(t *testing.T) {
 	})
 }
 
-// checkMixedResponses checks that the commands for trust say if a node is too old. The first worker
-// runs this release, and the second one the release before. It also checks that all nodes give agents the
-// master's shared files, because an agent would otherwise restart whenever it moves.
-func checkMixedResponses(t *testing.T, f *localcluster.Cluster, isMasterUpgraded bool) {
+// checkMixedResponses checks that an address that a worker trusts reaches the nodes of both releases.
+// It also checks that all nodes give agents the master's shared files, because an agent would otherwise
+// restart whenever it moves.
+func checkMixedResponses(t *testing.T, f *localcluster.Cluster, address string) {
 	t.Helper()
-	at, want := f.Workers()[0], "the master runs an older Testudo"
-	if isMasterUpgraded {
-		at, want = f.Master(), "no effect on 1 node with Wazuh or Testudo 0.4"
-	}
 	check.Within(t, e2e.Patience, func() string {
-		out, err := at.Run(t.Context(), "", "trust", "192.0.2.50", "--reason", "Scanner")
-		if err == nil {
-			out, err = at.Run(t.Context(), "", "trust", "list", "--json")
+		if _, err := f.Workers()[0].Run(t.Context(), "", "trust", address, "--reason", "Scanner"); err != nil {
+			return err.Error()
 		}
-		if got := fmt.Sprint(out, err); !strings.Contains(got, want) {
-			return fmt.Sprintf("trust says %q, want %q", got, want)
-		}
+		return ""
+	})
+	e2e.AwaitText(t, f.Nodes(), layout.TrustedList, address)
+	check.Within(t, e2e.Patience, func() string {
 		shared := e2e.ReadFile(f.Master(), "etc/shared/default/merged.mg")
 		for _, n := range f.Nodes() {
 			if merged := e2e.ReadFile(n, "etc/shared/default/merged.mg"); merged != shared {

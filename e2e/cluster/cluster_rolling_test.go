@@ -42,11 +42,12 @@ func TestPreviousRelease_RollingUpgrade(t *testing.T) {
 	u.lead(second)
 	u.change("a new master has old standbys", third)
 	kept, removed := u.addAPITokens(second)
-	u.tryAPIToken(third, kept, "doesn't know API tokens")
+	u.tryAPIToken(third, kept, "")
 
 	u.failOver()
 	u.checkChanges("an old node has taken over from a new one")
-	u.tryAPIToken(second, kept, "master runs Wazuh or a Testudo before 0.5")
+	u.tryAPIToken(second, kept, "")
+	u.tryAPIToken(second, removed, "was removed")
 
 	u.upgrade(third)
 	u.lead(first)
