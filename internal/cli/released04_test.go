@@ -1,50 +1,22 @@
 package cli_test
 
 import (
-	"bufio"
 	"context"
-	"fmt"
-	"io"
-	"io/fs"
-	"net"
-	"net/http"
-	"os"
-	"os/exec"
-	"regexp"
-	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
-	"github.com/ulikunitz/xz"
 
 	"testudo/internal/installation/agent"
 	"testudo/internal/lab/fakeagent"
-	"testudo/internal/lab/mocks3"
 	"testudo/internal/lab/poll"
 )
 
-// unpackHomesOf04 implements "unpack04 MEMBER...". The archive has two directories, "home" and "cluster",
-// which the unpacked names lack. It is compressed with xz, which stores their common content once.
-func unpackHomesOf04(ts *testscript.TestScript, _ bool, args []string) {
-	packed, err := os.Open("testdata/homes-4af57c10.tar.xz")
-	ts.Check(err)
-	defer packed.Close()
-	tar := exec.Command("tar", append([]string{"-xf", "-", "--no-same-owner", "--strip-components=1"}, args...)...)
-	tar.Dir, tar.Stderr = ts.MkAbs("."), ts.Stderr()
-	tar.Stdin, err = xz.NewReader(bufio.NewReader(packed))
-	ts.Check(err)
-	ts.Check(tar.Run())
-}
+var release04 = releaseFixture{homes: "testdata/homes-4af57c10.tar.xz", state: stateOf04}
 
 // stateOf04 is the state that all homes and backups of release 0.4 share, as commands show it. The
 // fixtures are from 2027-01-04.
-var stateOf04 = []struct {
-	command string
-	want    string // a pattern for the standard output and error
-	until   string // the first day on which the state may have aged away
-}{
+var stateOf04 = []shownState{
 	{command: "agents", want: `001 +web-01 .* web,dmz .* Debian .*\n 002 +db-01 `},
 	{command: "agents data web-01 packages", want: `lib28f53 +1\.3\.2`},
 	{command: "agents data web-01 files", want: `/usr/bin/ff4ae3-1 +7921`},
@@ -72,62 +44,6 @@ var stateOf04 = []struct {
 	// These alerts are in a compressed day, and from before the agent got its present name.
 	{command: "alerts count --since all parcel group:web", want: `\b400 alerts for`},
 	{command: "alerts list --since all --json parcel 399", want: `"name":"web-00".*"parcel 399 x"`},
-}
-
-// hasStateOf04 implements "hasstate04 HOME [PREFIX...]", which waits until the node's commands
-// show stateOf04. It leaves out the commands that start with one of the prefixes.
-func hasStateOf04(ts *testscript.TestScript, _ bool, args []string) {
-	ts.Setenv("TESTUDO_PASSWORD", "Fixture-passw0rd")
-	today := time.Now().UTC().Format(time.DateOnly)
-	for _, state := range stateOf04 {
-		hasAged := state.until != "" && today >= state.until
-		if hasAged || slices.ContainsFunc(args[1:], func(prefix string) bool { return strings.HasPrefix(state.command, prefix) }) {
-			continue
-		}
-		want := regexp.MustCompile(state.want)
-		waitUntil(ts, fmt.Sprintf("%q shows %s", state.command, want), func() bool {
-			_ = ts.Exec("testudo", append(strings.Fields(state.command), "--home", args[0])...) // absent nodes make it 3
-			return want.MatchString(ts.ReadFile("stdout") + ts.ReadFile("stderr"))
-		})
-	}
-}
-
-// serveBucket implements "bucket DIR", which serves the files of DIR as a bucket at the address that
-// the fixtures name, and puts its keys into the environment. The same server adds the bodies that
-// their webhook gets to the file "posted". It needs "fixedports".
-func serveBucket(ts *testscript.TestScript, _ bool, args []string) {
-	store, err := mocks3.Start()
-	ts.Check(err)
-	ts.Defer(store.Close)
-	keys := store.Grant(mocks3.Policy{})
-	ts.Setenv("AWS_ACCESS_KEY_ID", keys.ID)
-	ts.Setenv("AWS_SECRET_ACCESS_KEY", keys.Secret)
-	objects := os.DirFS(ts.MkAbs(args[0]))
-	ts.Check(fs.WalkDir(objects, ".", func(key string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		data, err := fs.ReadFile(objects, key)
-		store.Put(key, data)
-		return err
-	}))
-
-	posted, err := os.Create(ts.MkAbs("posted"))
-	ts.Check(err)
-	ts.Defer(func() { posted.Close() })
-	routes := http.NewServeMux()
-	routes.Handle("/", store)
-	routes.HandleFunc("/hook", func(_ http.ResponseWriter, r *http.Request) { io.Copy(posted, r.Body) })
-
-	listener, err := net.Listen("tcp", "127.0.0.1:32150")
-	ts.Check(err)
-	server := &http.Server{Handler: routes}
-	var serving sync.WaitGroup
-	serving.Go(func() { server.Serve(listener) })
-	ts.Defer(func() {
-		server.Close()
-		serving.Wait()
-	})
 }
 
 // connectDroppingAgent implements "dropping KEYS ADDRESS N", which connects the first agent of a
