@@ -36,7 +36,7 @@ linters:
         - G306
     misspell:
       locale: UK
-      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord, unauthorized, color, serialize, defense, initializing] # the last five are words of HTTP, CSS, SQLite, MITRE and OpenSearch
+      ignore-rules: [synchronized, synchronize, synchronization, synchronizing, monitord, mosquitto, unauthorized, color, serialize, defense, initializing] # the last five are words of HTTP, CSS, SQLite, MITRE and OpenSearch
     revive:
       rules:
         - name: exported

@@ -53,7 +53,7 @@ func (h *Handler) newDestination(r *request) (content, error) {
 	}
 	if r.Method == http.MethodPost {
 		var answer struct{ Data destinationapi.Change }
-		body := must(json.Marshal(form.spec(values))) //nolint:gosec // the master needs the password
+		body := must(json.Marshal(form.spec(values)))
 		err := h.do(r, http.MethodPost, "/destinations", body, &answer)
 		if err == nil {
 			done := &answer.Data

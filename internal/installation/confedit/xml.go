@@ -107,11 +107,11 @@ func (d *Draft) AddSectionWith(name string, attributes []ossecxml.Attr, options 
 }
 
 func startTag(name string, attributes []ossecxml.Attr) string {
-	tag := []string{name}
+	tag := "<" + name
 	for _, a := range attributes {
-		tag = append(tag, fmt.Sprintf("%s=%q", a.Name, a.Value))
+		tag += fmt.Sprintf(" %s=%q", a.Name, a.Value)
 	}
-	return "<" + strings.Join(tag, " ") + ">"
+	return tag + ">"
 }
 
 // SetAttribute gives a section an attribute. The values of all its attributes must be plain words.
