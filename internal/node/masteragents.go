@@ -49,6 +49,7 @@ func (s *roleRunner) masterEnrolment(_ context.Context, r *role) (p rolePart, _ 
 		Clock:         s.clock,
 		Changed:       s.audit.enrolled,
 		IsOpenAt:      open.IsOpenAt,
+		SawOpenAt:     open.SawOpenAt,
 		IsEphemeral:   s.db.isEphemeral(s.base),
 		Log:           s.log,
 		Metrics:       s.metrics,

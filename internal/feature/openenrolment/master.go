@@ -23,6 +23,8 @@ import (
 
 const (
 	checkInterval = 15 * time.Second
+	// recheckInterval is how soon the master notices that a worker's own settings have opened enrolment.
+	recheckInterval = 5 * time.Minute
 	// maxAge is how long an answer decides enrolments, so that a rollout doesn't ask once per agent.
 	maxAge  = 2 * time.Second
 	askTime = 10 * time.Second
@@ -59,7 +61,8 @@ func (m *Master) Conditions() status.Conditions {
 	return Conditions(slices.DeleteFunc(sorted.Keys(m.answers), func(name string) bool { return !m.answers[name].isOpen })...)
 }
 
-// Run asks each worker once per connection, and then again while its enrolment is open, until ctx ends.
+// Run asks each worker after it connects, at every check while its enrolment is open, and otherwise
+// at intervals of recheckInterval, until ctx ends.
 func (m *Master) Run(ctx context.Context) error {
 	for lifecycle.WaitTick(ctx, checkInterval) {
 		m.check(ctx)
@@ -79,7 +82,8 @@ func (m *Master) check(ctx context.Context) {
 	})
 	m.mu.Unlock()
 	for _, w := range workers {
-		if last := m.last(w.Name); last.isOpen || last.at.Before(w.Connected) {
+		last := m.last(w.Name)
+		if last.isOpen || last.at.Before(w.Connected) || time.Since(last.at) > recheckInterval {
 			_, _ = m.IsOpenAt(ctx, w.Name) // the next round asks again
 		}
 	}
@@ -106,6 +110,9 @@ func (m *Master) IsOpenAt(ctx context.Context, worker string) (bool, error) {
 	isOpen, _ := shared.(bool)
 	return isOpen, err
 }
+
+// SawOpenAt notes that a worker has just forwarded the request of an agent without a credential.
+func (m *Master) SawOpenAt(worker string) { m.remember(worker, true) }
 
 func (m *Master) remember(worker string, isOpen bool) {
 	m.mu.Lock()

@@ -64,6 +64,8 @@ type MasterConfig struct {
 	// IsOpenAt reports whether a worker enrols agents without a credential. It is for workers whose
 	// requests don't say so. It may be nil if there are none.
 	IsOpenAt func(ctx context.Context, worker string) (bool, error)
+	// SawOpenAt is called if a worker's request says that its agent had no credential. It may be nil.
+	SawOpenAt func(worker string)
 
 	// Changed gets the changes that arrive through the port or a worker. The clients of the local
 	// socket, which are the API and the commands, know their users and make their own records. It may be nil.

@@ -42,6 +42,9 @@ func (m *Master) restrictForwarded(ctx context.Context, w *candidate, worker str
 		return nil
 	}
 	isAnonymous := credential != ""
+	if isAnonymous && m.cfg.SawOpenAt != nil {
+		m.cfg.SawOpenAt(worker)
+	}
 	if !isAnonymous && m.cfg.IsOpenAt != nil {
 		var err error
 		if isAnonymous, err = m.cfg.IsOpenAt(ctx, worker); err != nil {
