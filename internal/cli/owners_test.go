@@ -59,7 +59,7 @@ func TestOwners_UsersHome(t *testing.T) {
 
 // rootKeeps matches what belongs to root in a home that it shares with the account.
 var rootKeeps = regexp.MustCompile(`^(\.|bin|queue|var|ruleset.*|api|api/configuration(/api.yaml|/ssl.*)?|` +
-	`etc/(ossec.conf|testudo.yaml|testudo-version.json|.*internal_options.conf)|backup/(db/before-restore-.*|own.tgz))$`)
+	`etc/(ossec.conf|authd.pass|testudo.yaml|testudo-version.json|.*internal_options.conf)|backup/(db/before-restore-.*|own.tgz))$`)
 
 // TestOwners_PackagedHome checks that the account gets its files, and none of root's.
 func TestOwners_PackagedHome(t *testing.T) {

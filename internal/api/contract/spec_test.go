@@ -78,7 +78,7 @@ func TestTable_MatchesWazuh(t *testing.T) {
 	if err := json.Unmarshal(recording.Read(t, "spec/api-operations.json"), &spec); err != nil {
 		t.Fatal(err)
 	}
-	const addedLater, own = 10, 66 // operations of the releases after 4.7.5, and Testudo's own
+	const addedLater, own = 10, 67 // operations of the releases after 4.7.5, and Testudo's own
 	if want := len(spec) + addedLater + own; len(All()) != want {
 		t.Errorf("got %d operations, want %d", len(All()), want)
 	}
@@ -124,9 +124,16 @@ func withLaterChanges(op *Operation) *Operation {
 	case "GET /agents/outdated":
 		add("select", Schema{Type: "array", Items: &Schema{Type: String, Format: "names"}})
 	case "POST /agents", "POST /agents/insert":
-		op.Body.Members[slices.IndexFunc(op.Body.Members, func(m Member) bool { return m.Name == "ip" })].Format = "alphanumeric_symbols"
+		member(op.Body.Members, "ip").Format = "alphanumeric_symbols"
+		if op.Path == "/agents/insert" { // our own: an agent is replaced only on request
+			member(member(op.Body.Members, "force").Members, "enabled").Default = "false"
+		}
 	}
 	return op
+}
+
+func member(members []Member, name string) *Member {
+	return &members[slices.IndexFunc(members, func(m Member) bool { return m.Name == name })]
 }
 
 func (s specOperation) operation() *Operation {

@@ -68,9 +68,9 @@
     <if_sid>190</if_sid>
     <field name="testudo_record.kind">^anonymous$</field>
     <description>$(testudo_record.summary)</description>
-    <info>Means: A machine enrolled without a password or client certificate. It can send events and read the files of the group default.</info>
+    <info>Means: A machine enrolled without a password or client certificate, and can now send events and read the files of the group default.</info>
     <info>Check: See whether the agent's name and IP address belong to one of your hosts.</info>
-    <info>Do: If not, run 'testudo agents remove'. Require a password with 'testudo config set enrolment.password'.</info>
+    <info>Do: If not, remove the agent, and require a password with 'testudo config set enrolment.password'.</info>
     <group>pci_dss_10.2.5,</group>
   </rule>
 

@@ -65,7 +65,7 @@ func TestMissingNodesAreNamed(t *testing.T) {
 		r := w.find(admin, "", 2, "")
 		wantNames(t, r, "a2 a1")
 		for _, page := range []*Result{r, w.find(admin, "", 2, r.Older)} {
-			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time", "stale: It runs a Testudo release before 0.4"} {
+			for i, want := range []string{"away: It isn’t connected", "busy: It answers", "old: It runs Wazuh", "slow: It doesn’t answer in time", "stale: It runs a Testudo release before 0.5"} {
 				if len(page.Gaps) != 5 || !strings.HasPrefix(page.Gaps[i].Node+": "+page.Gaps[i].Reason, want) {
 					t.Fatalf("the gaps %+v lack %q", page.Gaps, want)
 				}

@@ -209,7 +209,7 @@ func checkSame(present *Destination, s *Spec, differs string) error {
 	if differs == "" {
 		return nil
 	}
-	return fmt.Errorf("%s is a destination already, with %s; change it with 'testudo destinations edit', which keeps its queue",
+	return fmt.Errorf("%s is a destination already, with %s; change it with 'testudo destinations edit NAME', which keeps its queue",
 		present.Name, differs)
 }
 
