@@ -1,7 +1,6 @@
 package userdb
 
 import (
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -82,9 +81,9 @@ func (w *withholding) stillGrants(now, role *Role) bool {
 	switch {
 	case now == nil:
 		return false
-	case slices.Equal(w.present.policiesOf(now), w.backup.policiesOf(role)):
+	case sameDefinitions(now.Policies, w.present.Policies, role.Policies, w.backup.Policies):
 		return true
-	case w.present.denies(now), w.backup.denies(role): // a denial may apply to a right from another role
+	case w.present.Denies(now), w.backup.Denies(role): // a denial may apply to a right from another role
 		return false
 	}
 	return covers(w.present, []int{now.ID}, w.restored, []int{role.ID})
@@ -160,9 +159,8 @@ func (w *withholding) notes() (notes []string) {
 // covers reports whether some roles of a grant all that some roles of b grant. Policies that can't be
 // compared don't.
 func covers(a *Snapshot, rolesOfA []int, b *Snapshot, rolesOfB []int) bool {
-	granted, errA := a.Permissions(rolesOfA)
-	wanted, errB := b.Permissions(rolesOfB)
-	return errA == nil && errB == nil && granted.Covers(wanted) == nil
+	granted, err := a.Permissions(rolesOfA)
+	return err == nil && b.covers(granted, rolesOfB) == nil
 }
 
 // policiesOf returns the JSON of a role's policies, in their order.
@@ -179,20 +177,12 @@ func textsOf(definitions map[int]*Definition, ids []int) []string {
 	return texts
 }
 
-// denies reports whether a role has a policy that doesn't allow.
-func (s *Snapshot) denies(r *Role) bool {
-	return slices.ContainsFunc(r.Policies, func(id int) bool {
-		var p rbac.Policy
-		return json.Unmarshal(s.Policies[id].JSON, &p) != nil || p.Effect != "allow"
-	})
-}
-
 // denyingRules describes each security rule that gives a role with a denial, in sorted order. Such a rule limits
 // what the other rules give.
 func (s *Snapshot) denyingRules() []string {
 	all := map[string]bool{}
 	for _, r := range s.Roles {
-		if !s.denies(r) {
+		if !s.Denies(r) {
 			continue
 		}
 		for _, rule := range s.rulesOf(r) {

@@ -35,7 +35,6 @@ func recordsOf(t *testing.T, s *Store) ledger.Records {
 }
 
 func TestRestore_WithholdsRevokedAccess(t *testing.T) {
-	const administrator = 1
 	s := newStore(t)
 	ids := map[string]int{}
 	for _, name := range []string{"same", "gone", "leaked", "demoted", "proxy"} {
