@@ -86,7 +86,15 @@ func (w *withholding) stillGrants(now, role *Role) bool {
 	case w.present.Denies(now), w.backup.Denies(role): // a denial may apply to a right from another role
 		return false
 	}
-	return covers(w.present, []int{now.ID}, w.restored, []int{role.ID})
+	// The mode black allows everything to a single role, which would hide an allow policy that overrides another role's denial.
+	return covers(w.present.inWhiteMode(), []int{now.ID}, w.backup.inWhiteMode(), []int{role.ID})
+}
+
+// inWhiteMode returns a copy of s in which roles grant only what their policies allow.
+func (s *Snapshot) inWhiteMode() *Snapshot {
+	white := *s
+	white.Settings.Mode = rbac.White
+	return &white
 }
 
 // withholdUser gives a user only the roles and the password that the user still has.

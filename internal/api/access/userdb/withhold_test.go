@@ -110,13 +110,14 @@ func drawUsers(t *rapid.T, base *Snapshot) *Snapshot {
 	if base != nil {
 		*s = Snapshot{
 			Settings: base.Settings, Users: maps.Clone(base.Users), Roles: maps.Clone(base.Roles),
-			Policies: maps.Clone(base.Policies), Rules: base.Rules,
+			Policies: maps.Clone(base.Policies), Rules: base.Rules, byName: s.byName,
 		}
 	}
 	if isChanged() {
 		s.Settings = Settings{TokenSeconds: 900, Mode: rapid.SampledFrom([]rbac.Mode{rbac.White, rbac.Black}).Draw(t, "mode")}
 	}
 	s.Users[dashboardUser] = &User{ID: dashboardUser, Name: "built-in", Hash: "hash"}
+	s.byName["built-in"] = s.Users[dashboardUser]
 	for _, id := range ids {
 		name := fmt.Sprint(id)
 		if isChanged() {
@@ -134,6 +135,7 @@ func drawUsers(t *rapid.T, base *Snapshot) *Snapshot {
 			hash := rapid.SampledFrom([]string{"first", "first", "second"}).Draw(t, "hash")
 			s.Users[id] = &User{ID: id, Name: name, Hash: hash, Roles: someIDs.Draw(t, "roles")}
 		}
+		s.byName[name] = s.Users[id]
 		s.Rules[id] = &Definition{ID: id, Name: name, JSON: fmt.Appendf(nil, `{"MATCH":{"id":%d}}`, id)}
 	}
 	return s
@@ -143,10 +145,7 @@ func TestRestore_GrantsNoMoreThanEitherSide(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		backup := drawUsers(rt, nil)
 		present := drawUsers(rt, backup)
-		restored, _ := restoreUsers(t, ledger.Restore{
-			Backup:  backup.tableWith(backup.Settings.text()),
-			Present: present.tableWith(present.Settings.text()),
-		})
+		restored, _ := backup.withoutRevoked(present)
 		matching := rapid.SliceOfDistinct(rapid.IntRange(FirstID, FirstID+2), rapid.ID).Draw(rt, "rules that match a person")
 		rolesOfPerson := func(db *Snapshot) []int {
 			return slices.DeleteFunc(db.IDs(Roles), func(id int) bool {
