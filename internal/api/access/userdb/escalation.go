@@ -177,10 +177,16 @@ func (s *Snapshot) rulesGiveDenial() bool {
 	return false
 }
 
-// Denies reports whether a role has a policy that denies something.
+// Denies reports whether a role can take away a right that its holder would have without it. Besides a
+// policy that denies something, that is a read-only role in black mode, which withholds agents' keys.
 func (s *Snapshot) Denies(role *Role) bool {
-	return slices.ContainsFunc(role.Policies, func(id int) bool {
-		var p rbac.Policy
-		return json.Unmarshal(s.Policies[id].JSON, &p) != nil || !p.Allows()
-	})
+	policies := make([]rbac.Policy, len(role.Policies))
+	for i, id := range role.Policies {
+		if json.Unmarshal(s.Policies[id].JSON, &policies[i]) != nil || !policies[i].Allows() {
+			return true
+		}
+	}
+	var keys keyAccess
+	keys.addRole(s.Settings.Mode, role, policies)
+	return s.Settings.Mode == rbac.Black && keys.isLimited
 }

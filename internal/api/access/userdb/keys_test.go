@@ -63,3 +63,13 @@ func TestKeys_NeedARoleThatManagesAgents(t *testing.T) {
 		}
 	}
 }
+
+func TestDenies_ReadOnlyRoleInBlackMode(t *testing.T) {
+	db := *read(t, newStore(t))
+	for mode, want := range map[rbac.Mode]bool{rbac.White: false, rbac.Black: true} {
+		db.Settings.Mode = mode
+		if got := db.Denies(db.Roles[readonly]); got != want {
+			t.Errorf("in the mode %s, readonly denies something: %t", mode, got)
+		}
+	}
+}
