@@ -9,7 +9,7 @@ import (
 // Each path ends with a zero byte, which no path can contain.
 type Ancestry string
 
-// With returns a copy of the ancestry with a further path.
+// With returns a copy of the ancestry with one more path.
 func (a Ancestry) With(path string) Ancestry { return a + Ancestry(path) + "\x00" }
 
 // Paths returns the paths, oldest first.

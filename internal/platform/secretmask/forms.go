@@ -130,7 +130,7 @@ func (f *form) appendSpans(spans []span, text string) []span {
 // negatedOption matches an option that takes no value, such as --no-password.
 var negatedOption = lazyregexp.New(`^.?--(?:no|ask|skip|without)-.*\s$`)
 
-// harmless matches the values that logs have in the place of a secret. "%%1843" is Windows's "No".
+// harmless matches the placeholders that logs show instead of a secret. "%%1843" is Windows's "No".
 var harmless = lazyregexp.New(`(?i)^[\\"'(<]*(?:yes|no|true|false|null|none|unknown|%%\d+|[*-]|)[\\"')>.]*$`)
 
 func isHarmless(value string) bool {
